@@ -5,6 +5,7 @@
 //   npm run sim -- --results FILE [--seeds N] [--hours H] [--minutes M]
 //   npm run sim -- --seeds N --twice
 //   npm run sim -- --power-cuts N
+//   npm run sim -- --failovers [--seeds N] [--from S]
 //   npm run sim -- --replay TOKEN
 //   npm run sim -- --bucket | --deployments [--seeds N] [--minutes M] [--from S] | [--replay SEED]
 //   npm run sim -- --replicas [--founding] [--seeds N] [--minutes M] [--from S] | [--replay SEED]
@@ -31,7 +32,7 @@ import { Pool } from "./pool.mjs"
 import { Results } from "./results.mjs"
 
 const usage = "npm run sim -- [--seeds N] [--minutes M] [--hours H] [--results FILE] [--from S] [--nodes N] [--ms N] " +
-  "[--off class,class] [--workers N] [--no-shrink] [--twice] | --power-cuts N | --replay TOKEN | " +
+  "[--off class,class] [--workers N] [--no-shrink] [--twice] | --power-cuts N | --failovers | --replay TOKEN | " +
   "--replicas [--founding] | --replacements N | --bucket | --deployments | --clients"
 
 const options = readArguments(usage, {
@@ -40,6 +41,7 @@ const options = readArguments(usage, {
   hours: { type: "string" },
   results: { type: "string" },
   "power-cuts": { type: "string" },
+  failovers: { type: "boolean", default: false },
   twice: { type: "boolean", default: false },
   from: { type: "string", default: "1" },
   nodes: { type: "string" },
@@ -62,6 +64,7 @@ for (const name of numbers) parseNumber(usage, name, options[name] ?? "0")
 /** The part of each token after the seed. */
 const kind = [
   ...(options["power-cuts"] === undefined ? [] : [".power"]),
+  ...(options.failovers ? [".failovers"] : []),
   ...(options.nodes === undefined ? [] : [`.n${options.nodes}`]),
   ...(options.ms === undefined ? [] : [`.d${options.ms}`]),
   ...(options.off === undefined ? [] : [`.off-${options.off.split(",").join("-")}`])
@@ -174,7 +177,8 @@ const many = async () => {
   }
   await pool.end()
   // Coverage is required only if all classes of faults are on.
-  const isWhole = totals.runs >= 1000 && options.off === undefined && options["power-cuts"] === undefined
+  const isWhole = totals.runs >= 1000 && options.off === undefined && options["power-cuts"] === undefined &&
+    !options.failovers
   const missing = isWhole ? totals.missing(totals.runs / 100) : []
   if (missing.length > 0) console.log(`too rare: ${missing.join(", ")}`)
   return totals.violations === 0 && missing.length === 0 ? 0 : 1

@@ -6,6 +6,7 @@
 import type { NodeId, Term } from "@distkv/core"
 import { type MemberFault, memberFaults } from "./faults/MemberFault.ts"
 import { majority } from "./invariants/GlobalView.ts"
+import { ClosedLinks } from "./world/ClosedLinks.ts"
 import type { Prng } from "./world/Prng.ts"
 import type { SimCluster } from "./world/SimCluster.ts"
 
@@ -98,6 +99,10 @@ export class CalmPhase<App> {
         return others.forEach((other) => network.cut(id, other))
       case "unseenByLeader":
         return cluster.partition([id], [leader])
+      case "resetLink": {
+        const reset = (): void => ClosedLinks.of(cluster).reset(id, leader, this.options.heartbeatMs)
+        return this.alternate(reset, reset)
+      }
       case "standsStill":
         return this.alternate(() => node.pause(), () => node.resume())
       case "slowDisk":

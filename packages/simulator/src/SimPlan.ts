@@ -69,7 +69,9 @@ export const faultClasses = [
   "rotSnapshot",
   "replace",
   "slowNode",
-  "bandwidth"
+  "bandwidth",
+  "kill",
+  "reset"
 ] as const
 /** A kind of fault that a simulation can inject. */
 export type FaultClass = (typeof faultClasses)[number]
@@ -82,6 +84,8 @@ export interface PlanOverrides {
   readonly off?: ReadonlyArray<FaultClass> | undefined
   /** Mostly power failures, of single nodes and of all nodes. */
   readonly power?: boolean | undefined
+  /** Mostly closed links, under clients of leases and locks. */
+  readonly failovers?: boolean | undefined
 }
 
 /** The classes of a run with power failures: the failures, and faults that leave unfinished work for them. */
@@ -145,7 +149,33 @@ export interface SimPlan {
 export const isSlow = ({ limits }: SettingsInput): boolean => (limits?.snapshotBytesPerSecond ?? 1_000_000) < 1_000_000
 
 /** Derives a plan from a seed. */
-export const drawPlan = (seed: number, overrides: PlanOverrides = {}): SimPlan => {
+export const drawPlan = (seed: number, overrides: PlanOverrides = {}): SimPlan =>
+  overrides.failovers === true ? drawFailoverPlan(seed, overrides) : drawGeneralPlan(seed, overrides)
+
+const failoverClasses: ReadonlyArray<FaultClass> = ["kill", "reset"]
+const maybeWithFailovers: ReadonlyArray<FaultClass> = [
+  ...["partial", "pause", "close", "transfer", "standing"] as const,
+  ...["slowDisk", "delay", "duplicate", "reorder", "clockRate", "fuzz"] as const
+]
+
+/** A single storm of closed links. With the default timing, each message takes 100 ms. */
+const drawFailoverPlan = (seed: number, overrides: PlanOverrides): SimPlan => {
+  const { nodes = makePrng(seed).fork("voters").pick([3, 3, 4, 5]), off = [] } = overrides
+  const others = faultClasses.filter((name) => !maybeWithFailovers.includes(name))
+  const plan = drawGeneralPlan(seed, { nodes, off: [...off, ...others] })
+  const { classes, electionTimeoutMs, network, pace, workload } = plan
+  return {
+    ...plan,
+    overrides,
+    classes: new Set([...classes, ...failoverClasses.filter((name) => !off.includes(name))]),
+    workload: { ...workload, leases: true, recipes: true, leaseReads: 0.5, thinkMs: electionTimeoutMs / 4 },
+    faultMs: overrides.faultMs ?? 60 * electionTimeoutMs,
+    pace: { ...pace, quietMs: 0, stormEventMs: 2 * electionTimeoutMs },
+    network: electionTimeoutMs === 1000 ? { ...network, minDelayMs: 100 } : network
+  }
+}
+
+const drawGeneralPlan = (seed: number, overrides: PlanOverrides): SimPlan => {
   const random = makePrng(seed).fork("plan")
   const drawn = random.fork("classes")
   const isPower = overrides.power === true
@@ -319,10 +349,11 @@ const drawNetwork = (random: Prng, classes: ReadonlySet<FaultClass>, electionTim
 
 /** Encodes a plan as a token: the seed and the overrides. */
 export const tokenOf = ({ overrides, seed }: SimPlan): string => {
-  const { faultMs, nodes, off, power } = overrides
+  const { failovers, faultMs, nodes, off, power } = overrides
   return [
     String(seed),
     power === true ? "power" : "",
+    failovers === true ? "failovers" : "",
     nodes === undefined ? "" : `n${nodes}`,
     faultMs === undefined ? "" : `d${faultMs}`,
     off === undefined || off.length === 0 ? "" : `off-${off.join("-")}`
@@ -338,6 +369,7 @@ export const planOf = (token: string): SimPlan => {
     if (/^n\d+$/.test(part)) overrides = { ...overrides, nodes: Number(part.slice(1)) }
     else if (/^d\d+$/.test(part)) overrides = { ...overrides, faultMs: Number(part.slice(1)) }
     else if (part === "power") overrides = { ...overrides, power: true }
+    else if (part === "failovers") overrides = { ...overrides, failovers: true }
     else if (part.startsWith("off-")) overrides = { ...overrides, off: part.slice(4).split("-").map(classOf) }
     else throw new Error(`the replay token has an unknown part "${part}"`)
   }

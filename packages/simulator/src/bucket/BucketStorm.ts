@@ -5,6 +5,7 @@
  */
 import { numberOf } from "@distkv/backup/internal/testing"
 import { type ReplicaWorld, T } from "../replicas/ReplicaWorld.ts"
+import { ClosedLinks } from "../world/ClosedLinks.ts"
 import { makePrng, type Prng } from "../world/Prng.ts"
 import { BucketWorld } from "./BucketWorld.ts"
 import { EpochClients } from "./EpochClients.ts"
@@ -76,6 +77,11 @@ const faults = {
     for (const node of nodes) node.pause()
     forAWhile(replicas, random, () => nodes.forEach((node) => node.resume()))
   },
+  /** The leader gets a successor while its permit lasts. */
+  resetLinks: ({ replicas }: BucketWorld, random: Prng) => {
+    const { leader } = replicas
+    if (leader !== undefined) ClosedLinks.of(replicas).resetAll(leader.id, random.pick([T / 20, T, 3 * T]))
+  },
   cutFromBucket: ({ bucket, replicas }: BucketWorld, random: Prng) => {
     if (random.chance(0.5)) bucket.isAway = true
     else bucket.cut(replicas.leader?.id ?? "")
@@ -137,7 +143,7 @@ const crashSome = ({ replicas }: BucketWorld, random: Prng): void => {
   for (const node of victims) node.start()
 }
 
-const { cutFromBucket, partition, pauseLeader } = faults
+const { cutFromBucket, partition, pauseLeader, resetLinks } = faults
 
 const stepsOf: Record<StormKind, Record<string, (world: BucketWorld, random: Prng) => void>> = {
   orderly: { ...deployments, expireObjects },
@@ -149,6 +155,7 @@ const stepsOf: Record<StormKind, Record<string, (world: BucketWorld, random: Prn
     cutFromBucket,
     partition,
     pauseLeader,
+    resetLinks,
     expireObjects,
     useOldVolumes
   }
@@ -180,6 +187,7 @@ export const simulateBucket = (seed: number, events?: number): BucketStormReport
   const kind = random.pick(["orderly", "takeover", "takeover", "operator", "volumes"] as const)
   const world = makeWorld(seed, kind, random, events)
   const { bucket, replicas } = world
+  ClosedLinks.of(replicas).vary()
   const clients = new EpochClients(world, T / 6)
   const counts = new Map<string, number>()
   // A seal waits only so long for its bucket.

@@ -1,11 +1,14 @@
 /** Causes faults in a simulated cluster, at random times and places derived from the seed. */
 import { feature } from "@distkv/core/internal/simulator"
+import { exclusiveReadLease } from "../invariants/ExclusiveReadLease.ts"
 import { majority } from "../invariants/GlobalView.ts"
 import { votersOf } from "../invariants/Voters.ts"
 import { type FaultClass, isQuiet, type SimPlan } from "../SimPlan.ts"
+import { ClosedLinks } from "../world/ClosedLinks.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimCluster } from "../world/SimCluster.ts"
 import type { SimNode } from "../world/SimNode.ts"
+import { closedLinkFaults } from "./ClosedLinkFaults.ts"
 import { diskFaults } from "./DiskFaults.ts"
 import { linkFaults } from "./LinkFaults.ts"
 import { machineFaults } from "./MachineFaults.ts"
@@ -52,6 +55,8 @@ export class Adversary<App = never> {
       this.setDiskFaults(node)
       hooks.onStart(node)
     })
+    cluster.view.add(exclusiveReadLease(cluster.view))
+    if (plan.classes.has("kill")) ClosedLinks.of(cluster).vary()
     if (!plan.classes.has("fullDisk")) return
     // Under an older leader no state is discarded, so a follower needs room for a snapshot beside its own.
     const mayDiscard = (plan.features & feature.space) !== 0
@@ -70,6 +75,7 @@ export class Adversary<App = never> {
     for (const node of this.cluster.nodes.values()) this.setDiskFaults(node)
     const all: Acts = {
       ...linkFaults(this),
+      ...closedLinkFaults(this),
       ...processFaults(this),
       ...diskFaults(this),
       ...rotFaults(this),

@@ -7,7 +7,8 @@ export const memberFaults = [
   "unseenByLeader",
   "standsStill",
   "slowDisk",
-  "slowLink"
+  "slowLink",
+  "resetLink"
 ] as const
 
 export type MemberFault = (typeof memberFaults)[number]

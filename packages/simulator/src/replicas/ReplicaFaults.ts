@@ -1,6 +1,7 @@
 /** The faults of a storm among replicas. A disk is lost only if a majority of voters keeps its disks. */
 import type { Membership } from "@distkv/core"
 import { voterIds } from "@distkv/core/internal/simulator"
+import { ClosedLinks } from "../world/ClosedLinks.ts"
 import type { CrashPoint } from "../world/CrashPoint.ts"
 import { calmNetwork } from "../world/NetworkFaults.ts"
 import type { Prng } from "../world/Prng.ts"
@@ -24,7 +25,8 @@ export const replicaFaults = [
   "scaleDown",
   "fullDisk",
   "hangDisk",
-  "stranger"
+  "stranger",
+  "resetLinks"
 ] as const
 export type ReplicaFault = (typeof replicaFaults)[number]
 
@@ -57,6 +59,7 @@ export class ReplicaFaults {
     this.replicas = replicas
     this.anchor = anchor
     this.random = replicas.world.random.fork("faults")
+    ClosedLinks.of(replicas).vary()
   }
 
   /** Ends all faults, and starts all replicas. */
@@ -132,7 +135,8 @@ export class ReplicaFaults {
         node.keepUp()
       })
     },
-    stranger: () => this.replicas.network.intrude()
+    stranger: () => this.replicas.network.intrude(),
+    resetLinks: ({ id }) => ClosedLinks.of(this.replicas).resetAll(id, this.random.pick([T / 20, T]))
   }
 
   private later(meanMs: number, action: () => void): void {

@@ -22,6 +22,7 @@ import {
   type PublicKey
 } from "@distkv/core"
 import { Effect, type Scope } from "effect"
+import { ClosedLinks } from "./ClosedLinks.ts"
 import { readProgramLevel } from "./Levels.ts"
 import type { SimHost } from "./SimHost.ts"
 import type { SimNetwork } from "./SimNetwork.ts"
@@ -38,6 +39,7 @@ export interface Endpoint extends Speaker {
   readonly address: Address
   readonly host: SimHost
   readonly deliver: (envelope: Envelope) => void
+  readonly linkClosed?: ((peer: NodeId) => void) | undefined
   readonly connectsTo: (peer: Endpoint) => boolean
   /** True if it knows a member with this id and its incarnation. */
   readonly hasMet: (peer: NodeId) => boolean
@@ -53,7 +55,13 @@ export const publicKeyOf = (node: string): PublicKey => `ssh-sim ${node}` as Pub
 /** Interval at which a node dials its members, in simulated milliseconds. */
 const dialEveryMs = 500
 
+/** The callbacks that a node gives to its transport. */
+interface Listener extends Pick<Endpoint, "linkClosed"> {
+  readonly receive: (envelope: Envelope) => void
+}
+
 class OpenEndpoint implements Endpoint {
+  readonly linkClosed: Endpoint["linkClosed"]
   readonly identity: Identity
   readonly address: Address
   readonly host: SimHost
@@ -73,7 +81,7 @@ class OpenEndpoint implements Endpoint {
     host: SimHost,
     identity: Identity,
     address: Address,
-    receive: (envelope: Envelope) => void
+    { linkClosed, receive }: Listener
   ) {
     this.network = network
     this.host = host
@@ -81,6 +89,7 @@ class OpenEndpoint implements Endpoint {
     this.address = address
     this.clusterId = identity.clusterId
     this.receive = receive
+    this.linkClosed = linkClosed
     // Each process starts at a random id, so that late answers to a previous process match no call.
     this.nextCall = firstCallId + host.random.int(0, 2 ** 40)
     this.dial()
@@ -225,13 +234,17 @@ export const openEndpoint = (
   host: SimHost,
   identity: Identity,
   address: string,
-  receive: (envelope: Envelope) => void
+  listener: Listener
 ): Effect.Effect<OpenTransport, never, Scope.Scope> =>
   Effect.acquireRelease(
     Effect.sync(() => {
-      const endpoint = new OpenEndpoint(network, host, identity, address as Address, receive)
+      const endpoint = new OpenEndpoint(network, host, identity, address as Address, listener)
       network.register(endpoint)
       return endpoint
     }),
-    (endpoint) => Effect.sync(() => network.unregister(endpoint))
+    (endpoint) =>
+      Effect.sync(() => {
+        network.unregister(endpoint)
+        ClosedLinks.of({ network }).closeAll(identity.nodeId)
+      })
   ).pipe(Effect.map((endpoint) => endpoint.port))

@@ -17,8 +17,10 @@ import {
   type Transport
 } from "@distkv/core"
 import { crc32 } from "node:zlib"
+import { ClosedLinks } from "./ClosedLinks.ts"
 import type { CrashPoint } from "./CrashPoint.ts"
 import { readProgramLevel } from "./Levels.ts"
+import { type LinkState, makeLinkState } from "./LinkState.ts"
 import { messageText } from "./MessageText.ts"
 import {
   calmNetwork,
@@ -37,25 +39,6 @@ import type { SimWorld } from "./SimWorld.ts"
 export interface NetworkObserver {
   readonly sent: (from: NodeId, to: NodeId, message: PeerMessage, claim: DurableClaim | undefined) => void
   readonly received: (to: NodeId, message: PeerMessage) => void
-}
-
-type LaneTimes = Record<ReturnType<typeof laneOf>, number>
-
-const noTimes = (): LaneTimes => ({ raft: 0, control: 0, bulk: 0 })
-
-interface LinkState {
-  isCut: boolean
-  clogUntil: number
-  /** Additional delay of all messages, in milliseconds. */
-  extraMs: number
-  /** A bandwidth of its own, instead of that of all links. */
-  bytesPerMs: number | null
-  /** Bytes in flight, without duplicates made by the network. */
-  bytesInFlight: number
-  /** Arrival time of the last message of each lane, for keeping the order. */
-  readonly lastArrival: LaneTimes
-  /** Time at which the last message has left the link. All lanes share its bandwidth. */
-  passedAt: number
 }
 
 /** Messages with a crash point directly after they are sent. */
@@ -100,6 +83,7 @@ export class SimNetwork {
     this.world = world
     this.observer = observer
     this.random = world.random.fork("network")
+    ClosedLinks.attach(this, this.endpoints, (from, to) => this.link(from, to))
   }
 
   featuresBetween(a: NodeId, b: NodeId): number {
@@ -110,7 +94,8 @@ export class SimNetwork {
   transport(node: NodeId, address: string, host: SimHost): Transport["Service"] {
     return {
       publicKey: publicKeyOf(node),
-      open: (identity, receive) => openEndpoint(this, host, identity, address, receive)
+      open: (identity, receive, _timing, linkClosed) =>
+        openEndpoint(this, host, identity, address, { receive, linkClosed })
     }
   }
 
@@ -151,6 +136,7 @@ export class SimNetwork {
     for (const link of this.links.values()) {
       link.isCut = false
       link.extraMs = 0
+      link.closedUntil = Math.min(link.closedUntil, this.world.now)
       link.bytesPerMs = null
       link.clogUntil = Math.min(link.clogUntil, this.world.now)
     }
@@ -191,7 +177,7 @@ export class SimNetwork {
   isConnected(a: string, b: string): boolean {
     const other = this.endpoints.get(b as NodeId)
     return other !== undefined && !other.host.isDead && this.accepts(a, b) && this.accepts(b, a) &&
-      !this.link(a, b).isCut && !this.link(b, a).isCut
+      !this.link(a, b).isCut && !this.link(b, a).isCut && this.world.now >= this.link(a, b).closedUntil
   }
 
   /** True if `node` knows a member with this id and its incarnation. */
@@ -340,7 +326,8 @@ export class SimNetwork {
       }
       left()
       if (isStale()) return
-      if (link.isCut || !this.accepts(packet.to, packet.from) || !this.accepts(packet.from, packet.to)) {
+      const isLost = link.isCut || packet.sentAt < link.closedUntil
+      if (isLost || !this.accepts(packet.to, packet.from) || !this.accepts(packet.from, packet.to)) {
         this.counts.cut++
         this.note(packet, "cut")
         return
@@ -384,15 +371,7 @@ export class SimNetwork {
     const name = `${from} ${to}`
     let link = this.links.get(name)
     if (link === undefined) {
-      link = {
-        isCut: false,
-        clogUntil: 0,
-        extraMs: 0,
-        bytesPerMs: null,
-        bytesInFlight: 0,
-        lastArrival: noTimes(),
-        passedAt: 0
-      }
+      link = makeLinkState()
       this.links.set(name, link)
     }
     return link

@@ -22,6 +22,7 @@ import {
 import { Cause, Context, Effect, Exit, type Fiber, Layer, Tracer } from "effect"
 import type { GlobalView } from "../invariants/GlobalView.ts"
 import { applyingMs } from "../invariants/ShortTurns.ts"
+import { ClosedLinks } from "./ClosedLinks.ts"
 import type { CrashPoint } from "./CrashPoint.ts"
 import { readProgramLevel } from "./Levels.ts"
 import type { SimDisk } from "./SimDisk.ts"
@@ -180,6 +181,7 @@ export class SimNode<App = never> {
     this.parts.world.timeline.record(this.parts.world.now, this.id, "loses power")
     host.crash()
     this.disk.crash()
+    ClosedLinks.of(this.parts).crashed(this.id)
     this.finish("down")
   }
 

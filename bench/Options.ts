@@ -11,6 +11,7 @@ export interface Options {
   readonly rows: ReadonlyArray<string> | undefined
   readonly at: "leader" | "all"
   readonly keys: ReadonlyArray<number> | undefined
+  readonly voters: ReadonlyArray<number> | undefined
   readonly writes: number | undefined
   readonly minutes: number | undefined
   readonly quick: boolean
@@ -32,19 +33,21 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
   --quick          short turns on shared clusters; only shows that everything works
   --clients LIST   numbers of concurrent clients
   --keys LIST      growth, ttl, etcd, redis: numbers of keys; client: number of idle watches; workflows, jobs: the backlog
+  --voters LIST    failover: sizes of the clusters (default 3,5)
   --minutes N      start no further section after this time
   --writes N       history: number of writes (default 1.5 million)
   --rounds N       number of turns of each contender
   --seconds N      duration of each measurement
   --warm-up N      least seconds of the same load before a contender's first measurement (1 before later ones)
   --only LIST      measure only these contenders; ordinary: some of distkv, protocol, release, redis
-                   redis: some of three, one, release, redis
+                   redis: some of three, one, release, redis; failover: some of distkv, etcd
   --rows LIST      client: some of writes, reads, locks, watches; workflows: of workflows, queue, backlog;
                    etcd: some of put, txn, get, fan-out, resume, pages, lists; footprint: of start, idle, calls;
                    ordinary: some of sets, gets, jobs, idle, backlog, hits, inexact
                    jobs: some of backlog, single, trickle, counter, counters, cache, long
                    redis: some of get, get-follower, set, set-follower, get-beside-set, chain, chains-48, sets-64,
                    gets-64, sets-piped, gets-piped, job, backlog, messages, large
+                   failover: some of killed, frozen
   --at leader|all  etcd: the nodes that the clients call (default leader)
   --dir DIR        parent of the data directories (default: the system's temporary directory)
   --json FILE      file for the results (default bench/results/NAME.json, NAME-native.json with the addon;
@@ -60,6 +63,7 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
 const config = {
   clients: { type: "string" },
   keys: { type: "string" },
+  voters: { type: "string" },
   rounds: { type: "string" },
   writes: { type: "string" },
   minutes: { type: "string" },
@@ -103,11 +107,13 @@ export const parseOptions = (args: ReadonlyArray<string>): Options => {
     const text = values[name]
     return text === undefined ? undefined : parsePositive(name, text)
   }
-  const numbers = (name: "clients" | "keys") => values[name]?.split(",").map((text) => parsePositive(name, text))
+  const numbers = (name: "clients" | "keys" | "voters") =>
+    values[name]?.split(",").map((text) => parsePositive(name, text))
   if (values.at !== "leader" && values.at !== "all") throw new Error("--at must be leader or all")
   return {
     clients: numbers("clients"),
     keys: numbers("keys"),
+    voters: numbers("voters"),
     rounds: number("rounds"),
     writes: number("writes"),
     minutes: number("minutes"),

@@ -9,6 +9,7 @@ import { check } from "./sections/check.ts"
 import { client } from "./sections/client.ts"
 import { cost } from "./sections/cost.ts"
 import { etcdProtocol } from "./sections/etcd/protocol.ts"
+import { failover } from "./sections/failover.ts"
 import { footprint } from "./sections/footprint.ts"
 import { growth } from "./sections/growth.ts"
 import { history } from "./sections/history.ts"
@@ -34,6 +35,7 @@ const everything: ReadonlyArray<Section> = [
   ordinary,
   jobs,
   redis,
+  failover,
   footprint,
   cost,
   growth,

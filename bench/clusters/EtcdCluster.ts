@@ -80,7 +80,10 @@ export const etcd = (folder: string, nodes = 3, flags = ["--quota-backend-bytes"
   return cluster
 }
 
-const make = (folder: string, nodes: number, flags: ReadonlyArray<string>): EtcdCluster => {
+/** A cluster with etcd's default settings that needs no Go, and so can neither be filled nor be a contender. */
+export const etcdWithoutGenerator = (folder: string, nodes: number): EtcdCluster => make(folder, nodes, [], false)
+
+const make = (folder: string, nodes: number, flags: ReadonlyArray<string>, hasGenerator = true): EtcdCluster => {
   let members: Array<Member> = []
   const locate = ({ client, name, peer }: Ports): EtcdMember => ({
     name,
@@ -106,7 +109,8 @@ const make = (folder: string, nodes: number, flags: ReadonlyArray<string>): Etcd
     peerPorts: () => members.map(({ peer }) => peer),
     folders: () => members.map(({ name }) => join(folder, name)),
     start: async () => {
-      await buildGenerator(generator)
+      mkdirSync(folder, { recursive: true })
+      if (hasGenerator) await buildGenerator(generator)
       const names = Array.from({ length: nodes }, (_, i) => `e${i + 1}`)
       const ports = await Promise.all(Array.from({ length: 2 * nodes }, drawPort))
       const all = names.map((name, i): Ports => ({ name, client: ports[i] ?? 0, peer: ports[i + nodes] ?? 0 }))

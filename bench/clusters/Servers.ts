@@ -15,6 +15,8 @@ export interface ServersOptions {
   readonly nodeFlags?: ReadonlyArray<string>
   /** Further options of `distkv start`. */
   readonly startFlags?: ReadonlyArray<string>
+  /** The same for a single node. */
+  readonly flagsOf?: (id: string) => ReadonlyArray<string>
   readonly env?: Readonly<Record<string, string>>
   readonly name?: string
 }
@@ -60,14 +62,14 @@ const startNode = (
   folder: string,
   id: string,
   joinFlags: ReadonlyArray<string>,
-  { env, nodeFlags = [], program = programFile, startFlags = [] }: ServersOptions,
+  { env, flagsOf, nodeFlags = [], program = programFile, startFlags = [] }: ServersOptions,
   limitMs = defaultLimitMs
 ): Promise<RunningNode> => {
   const flags = ["--node-id", id, "--raft", "127.0.0.1:0", "--http", "127.0.0.1:0", "--log-level", "warn"]
   return launchNode({
     program: [process.execPath, ...nodeFlags, program],
     dataDir: join(folder, id),
-    flags: [...flags, ...startFlags, ...joinFlags],
+    flags: [...flags, ...startFlags, ...flagsOf?.(id) ?? [], ...joinFlags],
     env,
     // With an IPC channel, the program could not restart itself with its V8 options.
     ipc: false

@@ -1,4 +1,5 @@
 /** The performance targets, and tables that compare results with them. */
+import { findPauseRatio } from "../failover/Pauses.ts"
 import { release } from "../footprint/Installs.ts"
 import { findSampleRatio, findSize, startRatios } from "../footprint/Samples.ts"
 import { findCostRatio, findIdlePackets, findSetKilobytes, ordinaryRows } from "../jobs/OrdinaryFigures.ts"
@@ -205,6 +206,12 @@ const targets: ReadonlyArray<Target> = [
   atMost("jobs", "log entries for a job, one worker each", same(1.7), findInRow("single", ({ own }) => own.entries)),
   ...(["backlog", "single"] as const).map((row) =>
     atLeast("jobs", `least share of a replica, ${jobRows[row].label}`, same(0.25), findInRow(row, findLeastShare))
+  ),
+  ...([["client", 0.15], ["redis", 0.2]] as const).flatMap(([contender, most]) =>
+    [3, 5].map((voters) => {
+      const find = findPauseRatio({ contender, failure: "killed", voters })
+      return atMost("failover", `pause after a kill / etcd, ${contender}, ${voters} voters`, same(most), find)
+    })
   ),
   ...redisFigures.map((figure) =>
     "most" in figure

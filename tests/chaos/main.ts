@@ -10,6 +10,7 @@ import { hostile } from "./commands/hostile.ts"
 import { install } from "./commands/install.ts"
 import { locks } from "./commands/locks.ts"
 import { mixed } from "./commands/mixed.ts"
+import { resets } from "./commands/resets.ts"
 import { stability } from "./commands/stability.ts"
 import { transfer } from "./commands/transfer.ts"
 import { disks } from "./disks/disks.ts"
@@ -25,6 +26,7 @@ const commands = new Map([
   ["mixed", mixed],
   ["failover", failover],
   ["transfer", transfer],
+  ["resets", resets],
   ["stability", stability],
   ["install", install],
   ["expiry", expiry],

@@ -25,6 +25,7 @@ export const parts: ReadonlyArray<Part> = [
   { name: "long-forms", script: ["test", "--full", `--exclude=**/${misuse}`] },
   { name: "misuse", script: ["test", "--full", misuse] },
   { name: "sim-nodes", script: ["sim", "--seeds", "1000"], drawsSeeds: true, keepsResults: true },
+  { name: "sim-failovers", script: ["sim", "--failovers", "--seeds", "200"], drawsSeeds: true },
   { name: "sim-replicas", script: ["sim", "--replicas", "--seeds", "100"], drawsSeeds: true },
   { name: "sim-deployments", script: ["sim", "--deployments", "--seeds", "100"], drawsSeeds: true },
   { name: "sim-bucket", script: ["sim", "--bucket", "--seeds", "300"], drawsSeeds: true },

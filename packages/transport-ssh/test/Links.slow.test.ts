@@ -71,6 +71,26 @@ describe("links", () => {
       assert.isAtLeast(superseded, 1, "no round led to two connections")
     }), 30_000)
 
+  it.live.each([0, 1])("only the other side is told when side %i closes its link", (closing) =>
+    Effect.gen(function*() {
+      const reports: Array<string> = []
+      const listen = (node: SshNode): SshNode => ({
+        ...node,
+        transport: {
+          ...node.transport,
+          open: (identity, receive) =>
+            node.transport.open(identity, receive, undefined, (peer) => void reports.push(peer))
+        }
+      })
+      // The second side would dial only after two heartbeats, so no connection is replaced.
+      const [near, far] = yield* makePair({ electionTimeout: 60_000, heartbeat: 10_000 })
+      const stations = yield* stationsOf(listen(near), listen(far))
+      yield* connect(...stations)
+      yield* stations[closing]!.close
+      yield* until("the report", () => reports.length > 0)
+      assert.deepStrictEqual(reports, [stations[closing]!.id])
+    }))
+
   it.live("a lost connection is restored automatically", () =>
     Effect.gen(function*() {
       const { one, other, wires } = yield* makeWired()

@@ -20,10 +20,13 @@ const makeLink = Effect.gen(function*() {
   Object.defineProperty(socket, "bytesWritten", { get: () => bytesWritten })
   const connection = connectionOf(member, links, socket)
   links.adopt(connection)
+  const reported: Array<string> = []
+  links.onLinkClosed = (peer) => void reported.push(peer)
   yield* Effect.addFinalizer(() => Effect.sync(() => links.close()))
   return {
     connection,
     counters,
+    reported,
     send: () => void bytesWritten++,
     receive: () => void bytesRead++,
     /** Ticks this many times, with this many milliseconds before each tick. */
@@ -39,13 +42,14 @@ const makeLink = Effect.gen(function*() {
 describe("a silent link", () => {
   it.live("is closed after an election timeout without any byte", () =>
     Effect.gen(function*() {
-      const { connection, counters, receive, tick } = yield* makeLink
+      const { connection, counters, receive, reported, tick } = yield* makeLink
       tick(9, 50)
       receive()
       tick(10, 50)
       assert.isFalse(connection.closed)
       tick(1, 50)
       assert.deepStrictEqual([connection.closed, counters.silentPeers], [true, 1])
+      assert.isEmpty(reported, "a node that is short of CPU time would call an election")
     }))
 
   it.live("stays open for longer while this node is short of CPU time", () =>

@@ -44,9 +44,12 @@ export class EarlyElection {
     if (this.hasLostLink(this.node.now)) this.begin()
   }
 
-  /** A voter has refused a request after `tookMs`. Other answers, or a rival's victory, may take as long again. */
+  /**
+   * A voter has refused a request after `tookMs`. Other answers, or a rival's victory, may take as long again. This
+   * replaces a postponement, because that rival may have given way.
+   */
   refused(tookMs: number): void {
-    if (this.dueAt === Number.POSITIVE_INFINITY) this.plan(tookMs)
+    this.plan(tookMs)
   }
 
   /** This node has granted a pre-vote, and gives that candidate time to win. */

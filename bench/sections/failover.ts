@@ -66,6 +66,7 @@ const failOnce = async (system: System, failure: Row["failure"]): Promise<Readon
   const leader = cluster.processes()[0]!
   const writers = await connect()
   try {
+    for (const { write } of writers) await write("first")
     for (const end = performance.now() + loadMs * (1 + Math.random()); performance.now() < end;) {
       await Promise.all([sleep(writeEveryMs), ...writers.map(({ write }) => write("before"))])
     }

@@ -97,8 +97,11 @@ export const resets = async (args: ReadonlyArray<string>): Promise<void> => {
     problems.push(describeError(error))
   }
   if (problems.length > 0) config.keep()
-  const answered = cluster.calls.filter(({ outcome }) => outcome._tag === "Answered").length
-  const counts = { calls: cluster.calls.length, answered }
+  const counts: Record<string, number> = {}
+  for (const { outcome } of cluster.calls) {
+    const name = outcome._tag === "Answered" ? "answered" : outcome.code
+    counts[name] = (counts[name] ?? 0) + 1
+  }
   conclude({
     command: "resets",
     seed: config.seed,

@@ -12,8 +12,8 @@ export const withholdsUntil = (node: NodeState): number =>
   Math.max(node.election.leaderContactAt, node.election.startedAt) + withholdsMs(node)
 
 /**
- * True if another node's lease may rely on this node's vote (thesis §6.4.1). Only time ends that: news of its leader, of
- * a closed link or of a higher term does not.
+ * True if another node's lease may rely on this node's vote (thesis §6.4.1). Only time ends that: news of its leader,
+ * of a closed link or of a higher term does not.
  */
 export const withholdsVote = (node: NodeState): boolean => node.now < withholdsUntil(node)
 

@@ -29,7 +29,7 @@ const start = (seed: number, nodes = 3, settings: SettingsInput = {}): Started =
 const countNewTerms = ({ cluster, term }: Started): number =>
   cluster.ids.reduce((most, id) => Math.max(most, cluster.node(id).disk.term), 0) - term
 
-const awaitNewLeader = ({ cluster, term }: Started, withinMs: number): void => {
+const assertNewLeader = ({ cluster, term }: Started, withinMs: number): void => {
   const serves = (): boolean => cluster.leaderServes() && cluster.node(cluster.leader()!).disk.term > term
   cluster.until("a new leader (I199)", serves, withinMs)
   assert.strictEqual(cluster.call(cluster.leader()!, get("x")), "1")
@@ -61,7 +61,7 @@ describe("a killed leader", () => {
       started.cluster.network.faults.minDelayMs = row.linkMs
       for (const { disk } of started.cluster.nodes.values()) disk.logDevice.faults.minDelayMs = row.syncMs
       killLeader(started)
-      awaitNewLeader(started, row.withinMs)
+      assertNewLeader(started, row.withinMs)
       started.cluster.run(2 * T)
       assert.strictEqual(countNewTerms(started), 1)
     }
@@ -73,7 +73,7 @@ describe("a killed leader", () => {
       const [behind, ahead] = leaveOneBehind(started)
       started.cluster.network.slow(started.leader, behind, 50)
       killLeader(started)
-      awaitNewLeader(started, T / 4)
+      assertNewLeader(started, T / 4)
       assert.strictEqual(started.cluster.leader(), ahead)
     }
   })
@@ -84,7 +84,7 @@ describe("a killed leader", () => {
       const followers = leaveOneBehind(started)
       started.links.isReportedTo = (id) => id !== followers[older]
       killLeader(started)
-      awaitNewLeader(started, 2 * T + 20)
+      assertNewLeader(started, 2 * T + 20)
     }
   })
 
@@ -92,7 +92,7 @@ describe("a killed leader", () => {
     for (const seed of seeds) {
       const started = start(seed, 3, { clockDrift: 0.01 })
       killLeader(started)
-      awaitNewLeader(started, T + 60)
+      assertNewLeader(started, T + 60)
     }
   })
 })
@@ -138,14 +138,14 @@ describe("a living leader", () => {
       ({ message }) => message._tag === "VoteRequest" && !message.preVote && message.term === started.term + 1
     )
     for (const id of cluster.ids.filter((other) => other !== leader)) links.reset(leader, id, 40)
-    awaitNewLeader(started, T / 4)
+    assertNewLeader(started, T / 4)
   })
 
   it("gets no successor during its read lease, although all its links are reset", () => {
     const started = start(1, 3, { clockDrift: 0.01 })
     const { cluster, leader, links } = started
     for (const id of followersOf(cluster)) links.reset(leader, id, 5 * T)
-    awaitNewLeader(started, T + 60)
+    assertNewLeader(started, T + 60)
   })
 
   it("gets no successor while its read lease relies on one voter, and the other one is free to vote and to ask", () => {
@@ -156,7 +156,7 @@ describe("a living leader", () => {
       cluster.partition([leader], [free])
       cluster.run(3 * T)
       links.reset(leader, bound, 5 * T)
-      awaitNewLeader(started, T + 60)
+      assertNewLeader(started, T + 60)
     }
   })
 })

@@ -170,6 +170,7 @@ const drawFailoverPlan = (seed: number, overrides: PlanOverrides): SimPlan => {
     classes: new Set([...classes, ...failoverClasses.filter((name) => !off.includes(name))]),
     workload: { ...workload, leases: true, recipes: true, leaseReads: 0.5, thinkMs: electionTimeoutMs / 4 },
     faultMs: overrides.faultMs ?? 60 * electionTimeoutMs,
+    hasCalm: false,
     pace: { ...pace, quietMs: 0, stormEventMs: 2 * electionTimeoutMs },
     network: electionTimeoutMs === 1000 ? { ...network, minDelayMs: 100 } : network
   }

@@ -318,7 +318,7 @@ it("a replica's status says that it restores while it does", () => {
 })
 
 it("random deployments and faults keep the invariants", () => {
-  const reports = [1, 2, 3, 4, 5, 6].map((seed) => simulateBucket(seed))
+  const reports = [1, 2, 3, 4, 5, 6, 7, 8, 9].map((seed) => simulateBucket(seed))
   assert.isAbove(reports.filter(({ epochs }) => epochs > 1).length, 2)
   assert.isTrue(reports.every(({ acknowledged }) => acknowledged > 5))
 })

@@ -38,6 +38,7 @@ it.each([1, 3])("%i old volumes serve nothing, and start from the backup after o
   assert.isFalse(replicas.all.some(({ id }) => replicas.isReady(id)))
   assert.isFalse(isServed(world, leaderOf(world), (kv) => kv.set("x", "")))
   assert.include(world.stops[0], "distkv recover s3://simulated/kv")
+  replicas.until("the stop of each leader, until no quorum is left", () => world.stops.length > count / 2, 10 * T)
   world.bucket.faults = { ...world.bucket.faults, delayMs: [5, 5] }
   world.declareDead()
   for (const node of replicas.all) node.start()

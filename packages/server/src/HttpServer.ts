@@ -2,8 +2,9 @@
 import { type EncryptionJson, maxTimeoutMs } from "@distkv/client/internal"
 import { DistKv, type DurationInput, type InvalidRequest } from "@distkv/core"
 import { backendFor, maxTimerMs, Spans } from "@distkv/core/internal"
-import { Context, Effect, Layer, type Scope } from "effect"
+import { Context, Effect, Layer, Result, type Scope } from "effect"
 import { monitorEventLoopDelay } from "node:perf_hooks"
+import { getHeapStatistics } from "node:v8"
 import type { Pools } from "./access/admission/Limits.ts"
 import { type GateOptions, openGate } from "./access/Gate.ts"
 import type { EtcdParts, EtcdServer } from "./etcd/EtcdServer.ts"
@@ -165,7 +166,11 @@ const processSample = (
       Effect.sync((): ProcessSample => {
         const seconds = (nanos: number) => Math.max(0, nanos / 1e9 - loopResolutionMs / 1000)
         const { system, user } = process.cpuUsage()
-        const memory = process.memoryUsage()
+        // Linux needs a free descriptor to tell the resident memory. Without one, its peak is reported.
+        const memory = Result.getOrElse(
+          Result.try(() => process.memoryUsage()),
+          () => ({ rss: 1024 * process.resourceUsage().maxRSS, heapUsed: getHeapStatistics().used_heap_size })
+        )
         const loopDelaySeconds = [
           ["0.5", seconds(delay.percentile(50))] as const,
           ["0.99", seconds(delay.percentile(99))] as const,

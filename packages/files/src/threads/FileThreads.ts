@@ -11,6 +11,7 @@
  */
 import { setTimeout } from "node:timers"
 import { isMainThread } from "node:worker_threads"
+import { findContainerMemory } from "../ProcessLimits.ts"
 import { FileThread, type Request } from "./FileThread.ts"
 import { runInSharedPool } from "./runInSharedPool.ts"
 
@@ -62,7 +63,7 @@ export class FileThreads {
   constructor(
     start: () => Promise<FileThread> = () => FileThread.start(),
     unusedMs = 30_000,
-    memoryLimit = process.constrainedMemory?.()
+    memoryLimit = findContainerMemory().limitBytes
   ) {
     this.#isSparing = (memoryLimit || Infinity) < sparing.belowBytes
     this.#start = start

@@ -66,7 +66,7 @@ class Executor implements Engine {
   limitKeys(limit: KeyLimit | undefined, room: Room): void {
     const { memory } = this.server
     memory.limit = limit ?? memory.limit
-    memory.room = room
+    memory.takeRoom(room)
   }
 
   setCluster(facts: ClusterFacts): void {

@@ -2,6 +2,7 @@
 import { Data, type Effect } from "effect"
 import type { MessagePort } from "node:worker_threads"
 import type { EngineHost, EngineOptions } from "../state/EngineOptions.ts"
+import type { Container } from "./Container.ts"
 import type { Runner } from "./Runner.ts"
 
 /** The runner has died with its key space. Every further call fails too, until a `reset`. */
@@ -22,7 +23,7 @@ export type ThreadOptions = Required<
 
 export interface ThreadData {
   readonly options: ThreadOptions
-  readonly containerBytes: number
+  readonly container: Container
   /** A channel of our own, because Node uses the worker's too, as under `--watch`. */
   readonly port: MessagePort
 }

@@ -1,44 +1,48 @@
-/** Reads the memory limit of the container, and how much of it is in use. */
+/** Reads how much of the container's memory is in use. */
 import { readFileSync } from "node:fs"
-import { totalmem } from "node:os"
+import { readResidentBytes } from "../state/readResidentBytes.ts"
 
-/** `Infinity` without a limit, for which cgroups report a number far above the machine's memory. */
-export const readContainerBytes = (): number => {
-  const limit = process.constrainedMemory?.() ?? 0
-  return limit > 0 && limit < totalmem() ? limit : Infinity
+export interface Container {
+  /** `Infinity` without a limit. */
+  readonly limitBytes: number
+  /** True if only a cgroup above the process's own has that limit. */
+  readonly isInherited?: boolean
+  /** The `memory.stat` of the cgroup whose use counts. Without one, only this process counts. */
+  readonly statFile?: string | undefined
 }
 
 /** A file, and the lines in it whose numbers add up to the memory that the kernel cannot take back. */
 type Source = readonly [path: string, lines: RegExp, unitBytes: number]
 
-/** The cgroup comes first, since it also counts the service under `distkv run`, and the service's children. */
-const listSources = (): Array<Source> => {
-  const groups = readFileSync("/proc/self/cgroup", "latin1")
-  const [legacy, unified] = [/^\d+:(?:.*,)?memory(?:,.*)?:(.*)$/m.exec(groups)?.[1], /^0::(.*)$/m.exec(groups)?.[1]]
-  const inCgroup = legacy === undefined
-    ? [unified ?? ""].map((path): Source => [`/sys/fs/cgroup${path}/memory.stat`, /^(?:anon|shmem) (\d+)$/gm, 1])
-    : [legacy, ""].map((
-      path
-    ): Source => [`/sys/fs/cgroup/memory${path}/memory.stat`, /^total_(?:rss|shmem) (\d+)$/gm, 1])
-  return [...inCgroup, ["/proc/self/status", /^Rss(?:Anon|Shmem):\s+(\d+) kB$/gm, 1024]]
-}
+/** The cgroup, in version 1 or 2, comes first, since it also counts the service under `distkv run`. */
+const listSources = ({ statFile }: Container): Array<Source> => [
+  ...[/^total_(?:rss|shmem) (\d+)$/gm, /^(?:anon|shmem) (\d+)$/gm]
+    .flatMap((lines): Array<Source> => statFile === undefined ? [] : [[statFile, lines, 1]]),
+  ["/proc/self/status", /^Rss(?:Anon|Shmem):\s+(\d+) kB$/gm, 1024]
+]
 
 const readSum = ([path, lines, unitBytes]: Source): number =>
   unitBytes * [...readFileSync(path, "latin1").matchAll(lines)].reduce((sum, [, number]) => sum + Number(number), 0)
 
 /**
- * Returns a function that reads the memory that no file backs. `process.availableMemory` would not do: it counts cached
- * pages of files, which fill any container that writes.
+ * Returns a function that reads the anonymous memory. `process.availableMemory` would not do: it counts cached pages of
+ * files, which fill any container that writes. A reading that fails, as without a free descriptor, repeats the last one.
  */
-export const makeUseReader = (log: (message: string) => void): () => number => {
-  const attempt = <Result>(read: () => Result): Result | undefined => {
+export const makeUseReader = (container: Container, log: (message: string) => void): () => number => {
+  let hasLogged = false
+  const tryToRead = (source: Source): number => {
     try {
-      return read()
+      return readSum(source)
     } catch (error) {
-      log(`the container's use of memory cannot be read in this way: ${String(error)}`)
-      return undefined
+      if (!hasLogged) log(`the container's use of memory cannot be read in this way: ${String(error)}`)
+      hasLogged = true
+      return 0
     }
   }
-  const source = attempt(listSources)?.find((one) => (attempt(() => readSum(one)) ?? 0) > 0)
-  return () => (source && attempt(() => readSum(source))) ?? process.memoryUsage.rss()
+  let source: Source | undefined
+  let lastBytes = 0
+  return () => {
+    source ??= listSources(container).find((one) => tryToRead(one) > 0)
+    return lastBytes = (source === undefined ? readResidentBytes() : tryToRead(source)) || lastBytes
+  }
 }

@@ -11,10 +11,10 @@ import { ThreadMemory } from "./ThreadMemory.ts"
 const maxLinesPerCall = 100
 let lines = 0
 
-const { containerBytes, options, port } = workerData as ThreadData
+const { container, options, port } = workerData as ThreadData
 const post = (message: FromThread, transfers?: Array<ArrayBuffer>): void => port.postMessage(message, transfers)
 
-const gauge = new ThreadMemory(containerBytes, (message) => post({ log: ["debug", message] }))
+const gauge = new ThreadMemory(container, (message) => post({ log: ["debug", message] }))
 const runner = new Runner({
   ...options,
   gauge,

@@ -42,7 +42,10 @@ export interface Conditions {
   readonly keyLimit?: KeyLimit
 }
 
-export interface RunnerStats extends EngineStats, Pick<Room, "bytesPerMs"> {}
+export interface RunnerStats extends EngineStats, Pick<Room, "bytesPerMs"> {
+  /** The real memory lets the keys grow up to here. */
+  readonly roomBytes: number
+}
 
 /** After the last two, the runner needs a `reset`. */
 export type Applied =
@@ -111,6 +114,10 @@ export class Runner {
     return this.#options.gauge?.capacity ?? { containerBytes: Infinity, heapBytes: Infinity }
   }
 
+  readRoom(): Room {
+    return this.#findRoom()
+  }
+
   /** Applies records of the journal. */
   apply(records: ReadonlyArray<Uint8Array>): Applied {
     try {
@@ -172,6 +179,8 @@ export class Runner {
   /** Ends the work as the owner, and returns the clients' states. */
   dismiss({ retractsBatch } = { retractsBatch: false }): ReturnType<Clients["dismiss"]> {
     this.cancelImage()
+    // The keys may grow under other owners, so the ceiling of a shortage must not outlast this one.
+    this.#engine.limitKeys(undefined, ampleRoom)
     this.#inbox = new Inbox(this.#clients, () => this.#engine)
     return this.#clients.dismiss(retractsBatch)
   }
@@ -208,6 +217,7 @@ export class Runner {
   }
 
   #readStats(): RunnerStats {
-    return { ...this.#engine.stats(), bytesPerMs: this.#findRoom().bytesPerMs }
+    const { bytesPerMs, keyBytes: roomBytes } = this.#findRoom()
+    return { ...this.#engine.stats(), bytesPerMs, roomBytes }
   }
 }

@@ -12,7 +12,7 @@ import {
   type ThreadOptions,
   type ToThread
 } from "./CallRunner.ts"
-import { readContainerBytes } from "./Container.ts"
+import type { Container } from "./Container.ts"
 import type { Input } from "./Inbox.ts"
 import { youngBytes } from "./ThreadMemory.ts"
 import { findProgram } from "./ThreadProgram.ts"
@@ -33,6 +33,7 @@ const listBuffers = ([name, [first]]: ToThread): ReadonlyArray<Uint8Array | null
 /** The first call must be `reset`, which starts the thread. `execArgv` are its options of Node. */
 export const makeRunnerThread = Effect.fnUntraced(function*(
   options: ThreadOptions,
+  container: Container,
   execArgv: Array<string>
 ): Effect.fn.Return<CallRunner, never, Scope.Scope> {
   const fork = Effect.runForkWith(yield* Effect.context())
@@ -58,7 +59,7 @@ export const makeRunnerThread = Effect.fnUntraced(function*(
       name: "distkv redis",
       eval: typeof program === "string",
       execArgv,
-      workerData: { options, containerBytes: readContainerBytes(), port: port2 } satisfies ThreadData,
+      workerData: { options, container, port: port2 } satisfies ThreadData,
       transferList: [port2],
       resourceLimits: {
         maxOldGenerationSizeMb: 2048 + 4 * options.maxMemory / MiB,

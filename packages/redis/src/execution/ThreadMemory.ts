@@ -8,7 +8,7 @@ import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8"
 import { MiB } from "../protocol/Limits.ts"
 import { type Capacity, judgeRoom, type Room } from "../state/Capacity.ts"
 import { collectGarbage } from "./collectGarbage.ts"
-import { makeUseReader } from "./Container.ts"
+import { type Container, makeUseReader } from "./Container.ts"
 import type { MemoryGauge } from "./Runner.ts"
 
 /** The limit of the young generation. V8's default would take over 100 MiB. */
@@ -30,6 +30,7 @@ const isYoung = ({ space_name: name }: { space_name: string }): boolean => name.
 
 export class ThreadMemory implements MemoryGauge {
   readonly #containerBytes: number
+  readonly #isInherited: boolean
   readonly #log: (message: string) => void
   readonly #readUse: () => number
   #reading = { at: -Infinity, bytes: 0 }
@@ -39,10 +40,11 @@ export class ThreadMemory implements MemoryGauge {
   /** The figures after the last collection. `live` includes the buffers, and `pages` the gaps between objects. */
   #collected = this.#measure()
 
-  constructor(containerBytes: number, log: (message: string) => void) {
-    this.#containerBytes = containerBytes
+  constructor(container: Container, log: (message: string) => void) {
+    this.#containerBytes = container.limitBytes
+    this.#isInherited = container.isInherited === true
     this.#log = log
-    this.#readUse = containerBytes === Infinity ? () => 0 : makeUseReader(log)
+    this.#readUse = container.limitBytes === Infinity ? () => 0 : makeUseReader(container, log)
   }
 
   get capacity(): Capacity {
@@ -54,7 +56,10 @@ export class ThreadMemory implements MemoryGauge {
     if (now - this.#reading.at >= readingMs) this.#reading = { at: now, bytes: this.#readUse() }
     this.#keyBytes = keyBytes
     const heapUsed = this.#collected.heapUsed + keyBytes - this.#collected.keyBytes
-    const room = judgeRoom({ ...this.capacity, keyBytes, containerUsed: this.#reading.bytes, heapUsed })
+    const room = judgeRoom(
+      { ...this.capacity, keyBytes, containerUsed: this.#reading.bytes, heapUsed },
+      this.#isInherited
+    )
     this.#isShort = this.#reading.bytes > shortShare * this.#containerBytes
     return room
   }

@@ -19,6 +19,8 @@ import type { OwnerRecord } from "./Layout.ts"
 export interface MemoryOptions {
   readonly maxMemory: number | undefined
   readonly capacity: Capacity
+  /** The machine's memory. It only lowers the default, since swap may extend it. */
+  readonly machineBytes?: number
   /** The level of the features that the cluster has committed. */
   readonly readLevel: () => number
 }
@@ -36,7 +38,7 @@ export class MaxMemory {
 
   constructor(options: MemoryOptions) {
     this.#options = options
-    this.ownDefault = defaultMaxMemory(options.capacity.containerBytes)
+    this.ownDefault = defaultMaxMemory(Math.min(options.capacity.containerBytes, options.machineBytes ?? Infinity))
   }
 
   /** Until level 2, it counts as 0.5.0 does, so that a rollback finds no more keys than that version's limit allows. */

@@ -30,9 +30,17 @@ export interface Room {
   readonly bytesPerMs: number
   /** False if a replica must give up its keys instead of applying more changes. */
   readonly holdsKeys: boolean
+  /** What is left of the container. */
+  readonly freeBytes: number
 }
 
-export const ampleRoom: Room = { keyBytes: Infinity, reason: "", bytesPerMs: Infinity, holdsKeys: true }
+export const ampleRoom: Room = {
+  keyBytes: Infinity,
+  reason: "",
+  bytesPerMs: Infinity,
+  holdsKeys: true,
+  freeBytes: Infinity
+}
 
 /** The default of `maxMemory` without a container, and that of every store that has served Redis under 0.5.0. */
 export const largestDefaultBytes: number = 256 * MiB
@@ -42,6 +50,11 @@ export const leastContainerBytes: number = 512 * MiB
 
 /** At these shares of free memory, writes are slowed down, the keys stop growing, and a follower gives them up. */
 const freeShares = { slow: 0.2, full: 0.08, exhausted: 0.035 }
+/**
+ * Under an inherited limit, keys are given up only at this share, and never by an estimate. Version 0.6.0 did not see
+ * such a limit, and the keys that it has stored must still load.
+ */
+const leastInheritedShare = 0.01
 /** In a larger container, those shares are taken of this size. */
 const mostGuardedBytes = 2048 * MiB
 /** The pace at the first two of them. It sinks by equal factors, so that it also binds on a slow machine. */
@@ -75,19 +88,27 @@ export const listNeeds = (keyBytes: number, { containerBytes, heapBytes }: Capac
   ]
 }
 
-export const judgeRoom = ({ containerBytes, containerUsed, heapBytes, heapUsed, keyBytes }: Readings): Room => {
+export const judgeRoom = (
+  { containerBytes, containerUsed, heapBytes, heapUsed, keyBytes }: Readings,
+  isLimitInherited: boolean = false
+): Room => {
   const free = (containerBytes - containerUsed) / Math.min(containerBytes, mostGuardedBytes)
   const inContainer = free < freeShares.full ? 0 : fitInContainer(containerBytes)
   const inHeap = keyBytes + heapShares.full * heapBytes - heapUsed
   const ease = Math.max((free - freeShares.full) / (freeShares.slow - freeShares.full), 0)
-  const isExhausted = free < freeShares.exhausted || heapUsed > heapShares.exhausted * heapBytes ||
-    quietBytes + holdingFactor * keyBytes > containerBytes
+  const fillsContainer = isLimitInherited
+    ? free < leastInheritedShare
+    : free < freeShares.exhausted || quietBytes + holdingFactor * keyBytes > containerBytes
+  const isExhausted = fillsContainer || heapUsed > heapShares.exhausted * heapBytes
   return {
     keyBytes: Math.max(Math.min(inContainer, inHeap), leastKeyBytes),
     reason: inContainer < inHeap
       ? `the container's memory of ${inMiB(containerBytes)} MiB is nearly full`
       : `the heap of ${inMiB(heapBytes)} MiB (--max-old-space-size) is nearly full`,
     bytesPerMs: ease >= 1 ? Infinity : bytesPerMs.least * (bytesPerMs.most / bytesPerMs.least) ** ease,
-    holdsKeys: !isExhausted || keyBytes <= 2 * leastKeyBytes
+    holdsKeys: !isExhausted || keyBytes <= 2 * leastKeyBytes,
+    freeBytes: containerBytes - containerUsed
   }
 }
+
+export const isContainerFull = (room: Pick<Room, "bytesPerMs">): boolean => room.bytesPerMs <= bytesPerMs.least

@@ -3,7 +3,7 @@ import { deleteExpired, evictOne } from "../keyspace/Reclaiming.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import { MiB } from "../protocol/Limits.ts"
 import { ReplyError } from "../protocol/Reply.ts"
-import { ampleRoom, type Room } from "./Capacity.ts"
+import { ampleRoom, isContainerFull, type Room } from "./Capacity.ts"
 import type { Command } from "./Command.ts"
 import type { KeyLimit } from "./EngineOptions.ts"
 import type { ServerState } from "./ServerState.ts"
@@ -11,6 +11,10 @@ import type { ServerState } from "./ServerState.ts"
 /** The warning is repeated only after the use has been below the second share. */
 const [warnAbove, rearmBelow] = [0.8, 0.7]
 const roomWarningMs = 600_000
+/** When the container becomes full, the keys may grow by this much. At its pace, that lasts until the owner has moved. */
+const graceBytes = MiB
+/** In a shortage, freed space can be used again up to half of the free memory, and always up to this size. */
+const leastReusableBytes = 16 * MiB
 
 /** Decides whether the running request may grow the key space. */
 export class MemoryLimit {
@@ -19,7 +23,7 @@ export class MemoryLimit {
   limit: KeyLimit
   room: Room = ampleRoom
   private readonly server: ServerState
-  /** It sinks to `room` only as the keys shrink. So a brief shortage, or a smaller owner, evicts no keys in bulk. */
+  /** The keys may grow up to here. It is above `room.keyBytes` during a shortage. */
   private ceiling = Infinity
   private refusal: string | undefined
   private hasFailedToReclaim = false
@@ -40,14 +44,23 @@ export class MemoryLimit {
   get shortage(): "maxMemory" | "room" | undefined {
     if (this.server.options.policy !== "noeviction" && !this.hasFailedToReclaim) return undefined
     if (this.used > this.limit.maxMemory) return "maxMemory"
-    return this.server.keyspace.measure("bytes") > Math.max(this.ceiling, this.room.keyBytes) ? "room" : undefined
+    return this.server.keyspace.measure("bytes") > this.ceiling ? "room" : undefined
+  }
+
+  /**
+   * Is called before each batch. A shortage fixes the ceiling at the size that the keys have when it begins (I211). So
+   * it evicts no keys in bulk, and neither does a smaller owner.
+   */
+  takeRoom(room: Room): void {
+    const isFixed = this.ceiling > this.room.keyBytes
+    const growth = isFixed ? Math.max(room.freeBytes / 2, leastReusableBytes) : isContainerFull(room) ? graceBytes : 0
+    this.ceiling = Math.max(room.keyBytes, Math.min(this.ceiling, this.server.keyspace.measure("bytes") + growth))
+    this.room = room
   }
 
   /** Is called before a request that may grow. Its verdict holds for a whole transaction or script. */
   makeRoom(diskFull: boolean): void {
-    const bytes = this.server.keyspace.measure("bytes")
-    this.ceiling = Math.max(this.room.keyBytes, Math.min(this.ceiling, bytes))
-    this.warn(bytes)
+    this.warn(this.server.keyspace.measure("bytes"))
     this.refusal = diskFull ? "the disk is nearly full" : this.reclaim()
     if (!diskFull) this.hasFailedToReclaim = this.refusal !== undefined
   }
@@ -64,7 +77,7 @@ export class MemoryLimit {
   requireSpareRoom(): void {
     const isFarAbove = (bytes: number, limit: number): boolean => bytes > limit + Math.max(limit / 8, MiB)
     const bytes = this.server.keyspace.measure("bytes")
-    const isFull = isFarAbove(this.used, this.limit.maxMemory) || isFarAbove(bytes, this.room.keyBytes)
+    const isFull = isFarAbove(this.used, this.limit.maxMemory) || isFarAbove(bytes, this.ceiling)
     if (isFull) this.refuse("used memory > 'maxmemory': acknowledge the pending entries of consumer groups first")
   }
 

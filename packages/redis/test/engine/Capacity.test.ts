@@ -1,6 +1,8 @@
 import { assert, it } from "vitest"
 import { MiB } from "../../src/protocol/Limits.ts"
 import { budgetFor } from "../../src/protocol/MemoryBudget.ts"
+import { noOwner } from "../../src/replication/Layout.ts"
+import { MaxMemory } from "../../src/replication/MaxMemory.ts"
 import { ampleRoom, defaultMaxMemory, judgeRoom, listNeeds, type Readings } from "../../src/state/Capacity.ts"
 import { TestEngine } from "./TestEngine.ts"
 
@@ -69,6 +71,59 @@ it("a shortage evicts as much as comes in, and not all that is beyond the room",
   owner.engine.limitKeys(undefined, shortRoom)
   for (let i = 10; i < 20; i++) assert.equal(owner.call(`SET n${i} v`), "+OK")
   assert.closeTo(owner.engine.stats().keys, 100, 2)
+})
+
+it("jobs that pass through during a shortage evict only once (I211)", () => {
+  const owner = new TestEngine({ policy: "volatile-lru" })
+  for (let i = 0; i < 100; i++) owner.call(`SET k${i} v EX 1000`)
+  const push = `LPUSH jobs ${"j".repeat(500)}`
+  const passJobs = (): number => {
+    for (const request of [push, push, "RPOP jobs", "RPOP jobs"]) {
+      owner.engine.limitKeys(undefined, shortRoom)
+      owner.call(request)
+    }
+    return owner.engine.stats().keys
+  }
+  const kept = passJobs()
+  assert.closeTo(kept, 95, 4)
+  for (let i = 0; i < 50; i++) assert.equal(passJobs(), kept)
+})
+
+it.for([[100, 30], [40, 20], [10, 16]] as const)(
+  "in a shortage with %d MiB free, %d of 30 deleted MiB can be written again (I211)",
+  ([freeMiB, expected]) => {
+    const owner = new TestEngine({ maxMemory: 100 * MiB })
+    const room = { ...shortRoom, freeBytes: freeMiB * MiB }
+    const add = (i: number): boolean => owner.call(`SETRANGE k${i} ${MiB - 1} v`) === MiB
+    for (let i = 0; i < 30; i++) add(i)
+    owner.engine.limitKeys(undefined, room)
+    owner.call("FLUSHALL")
+    owner.engine.limitKeys(undefined, room)
+    assert.closeTo(Array.from({ length: 40 }, (_, i) => add(i)).indexOf(false), expected, 1)
+  }
+)
+
+it("a consumer group can be drained during a shortage", () => {
+  const owner = new TestEngine({ maxMemory: 100 * MiB })
+  owner.callAll(`SETRANGE large ${3 * MiB} v; XADD s 1-1 a b; XGROUP CREATE s g 0`)
+  owner.engine.limitKeys(undefined, shortRoom)
+  assert.deepEqual(owner.call("XREADGROUP GROUP g c STREAMS s >"), [["s", [["1-1", ["a", "b"]]]]])
+})
+
+it("under an inherited limit, keys are held until the container is really full", () => {
+  const holds = (usedMiB: number, isInherited: boolean): boolean => {
+    const readings = { containerBytes: 512 * MiB, heapBytes: 2048 * MiB, heapUsed: 0, keyBytes: 300 * MiB }
+    return judgeRoom({ ...readings, containerUsed: usedMiB * MiB }, isInherited).holdsKeys
+  }
+  assert.deepEqual([holds(400, false), holds(500, true), holds(510, true)], [false, true, false])
+})
+
+it("a small machine lowers only the default of a new store", () => {
+  const capacity = { containerBytes: Infinity, heapBytes: 2048 * MiB }
+  const memory = new MaxMemory({ maxMemory: undefined, capacity, machineBytes: 512 * MiB, readLevel: () => 2 })
+  assert.equal(memory.limit.maxMemory, 78 * MiB)
+  memory.takeRecord({ ...noOwner, defaultMaxMemory: 256 * MiB })
+  assert.deepEqual([memory.limit.maxMemory, memory.takeWarnings()], [256 * MiB, []])
 })
 
 it("in a small container, a string grows no further than an argument may be long", () => {

@@ -4,7 +4,7 @@
  * `malloc_trim` through the optional package `koffi`. That changes no setting of the process.
  */
 import { loadInstalled } from "@distkv/files/internal"
-import { collectGarbage, makeUseReader } from "@distkv/redis/internal"
+import { collectGarbage, type Container, makeUseReader } from "@distkv/redis/internal"
 import { Effect } from "effect"
 import type Koffi from "koffi"
 import { isOwnThread } from "../options/OwnThread.ts"
@@ -43,10 +43,10 @@ const bindTrim = Effect.try(() => {
 })
 
 /** Other C libraries lack the function, and need it less. */
-export const returnFreeMemory = Effect.fnUntraced(function*(containerBytes: number): Effect.fn.Return<void> {
+export const returnFreeMemory = Effect.fnUntraced(function*(container: Container): Effect.fn.Return<void> {
   if (process.platform !== "linux") return
   const fork = Effect.runForkWith(yield* Effect.context())
-  const readUse = makeUseReader((message) => void fork(Effect.logDebug(message)))
+  const readUse = makeUseReader(container, (message) => void fork(Effect.logDebug(message)))
   const bound = yield* Effect.cached(
     Effect.catch(
       bindTrim,
@@ -54,7 +54,9 @@ export const returnFreeMemory = Effect.fnUntraced(function*(containerBytes: numb
     )
   )
   const collect = Effect.suspend(() =>
-    isOwnThread() && readUse() > collectingShare * containerBytes ? Effect.tryPromise(collectGarbage) : Effect.void
+    isOwnThread() && readUse() > collectingShare * container.limitBytes
+      ? Effect.tryPromise(collectGarbage)
+      : Effect.void
   ).pipe(Effect.catch(({ cause }) => Effect.logDebug("the node's garbage is not collected early", cause)))
-  yield* trimOnGrowth(containerBytes, readUse, Effect.andThen(collect, Effect.flatten(bound)))
+  yield* trimOnGrowth(container.limitBytes, readUse, Effect.andThen(collect, Effect.flatten(bound)))
 })

@@ -1,17 +1,18 @@
 /** Adds Redis' protocol to a node. This module is loaded only with the option `redis`. */
 import { defaultLimits, DistKv, InvalidRequest, type StartError } from "@distkv/core"
 import { backendFor, findNodeCalls, MemberLanes, ReadRedisStatus, type RedisStatus } from "@distkv/core/internal"
+import { findContainerMemory } from "@distkv/files/internal"
 import {
   budgetFor,
   Channels,
   largestDefaultBytes,
   makeRunnerThread,
   parseEventClasses,
-  readContainerBytes,
   serveSocket,
   startReplica
 } from "@distkv/redis/internal"
 import { Context, Duration, Effect, Layer } from "effect"
+import { totalmem } from "node:os"
 import { type GateOptions, openGate } from "../access/Gate.ts"
 import { offerRedisDetails } from "../access/NodeDetails.ts"
 import { selectExecArgv } from "../options/ExecArgv.ts"
@@ -38,7 +39,8 @@ export const withRedis = <Services>(
     const plan = yield* planRedis(options)
     if (plan === null) return yield* Layer.build(node)
     const { maxMemory, policy } = plan
-    const budget = budgetFor(readContainerBytes())
+    const container = findContainerMemory()
+    const budget = budgetFor(container.limitBytes)
     const { insecureHttp, insecureRedis = false, rateLimit, settings, tls, trustLoopback } = options
     const pieceBytes = Math.min(largestPieceBytes, settings?.limits?.valueBytes ?? defaultLimits.valueBytes)
     if (pieceBytes < leastValueBytes) {
@@ -48,10 +50,10 @@ export const withRedis = <Services>(
     const timeLimitMs = Duration.toMillis(plan.scriptTimeout)
     const eventClasses = parseEventClasses(plan.notifyKeyspaceEvents ?? "")!
     const engine = { maxMemory: maxMemory ?? largestDefaultBytes, policy, eventClasses, budget, timeLimitMs }
-    const run = yield* makeRunnerThread(engine, selectExecArgv(process.execArgv))
+    const run = yield* makeRunnerThread(engine, container, selectExecArgv(process.execArgv))
     const startThread = Effect.andThen(run("reset"), run("readCapacity"))
     const capacity = yield* Effect.mapError(startThread, ({ message }) => new InvalidRequest({ message }))
-    yield* Effect.forkScoped(returnFreeMemory(capacity.containerBytes))
+    yield* Effect.forkScoped(returnFreeMemory(container))
 
     const channels = new Channels()
     let readStatus = (): RedisStatus | undefined => undefined
@@ -72,7 +74,8 @@ export const withRedis = <Services>(
     const outageTimeoutMs = Duration.toMillis(plan.outageTimeout)
     const readLevel = (): number => findNodeCalls(kv)?.readLevel() ?? 0
     const findInstantReads = () => findNodeCalls(kv)?.instantReads
-    const parts = { budget, capacity, maxMemory, channels, run, readLevel, findInstantReads, wallMs: () => Date.now() }
+    const memory = { budget, capacity, maxMemory, machineBytes: totalmem() }
+    const parts = { ...memory, channels, run, readLevel, findInstantReads, wallMs: () => Date.now() }
     const replica = yield* startReplica({ ...parts, stop, outageTimeoutMs, pieceBytes, leastLogBytes }).pipe(
       Effect.provideService(DistKv, kv),
       Effect.withTracerEnabled(false),

@@ -1,7 +1,8 @@
 /** The port for Redis' clients. It is bound before the node starts, so that a node with a wrong one joins nothing. */
 import { InvalidRequest } from "@distkv/core"
 import { describeThrown, formatHostPort, isWildcard, trackHandle } from "@distkv/core/internal"
-import { loginTimeoutMs, maxConnections } from "@distkv/redis/internal"
+import { readDescriptorLimit } from "@distkv/files/internal"
+import { loginTimeoutMs } from "@distkv/redis/internal"
 import { findListenAddress } from "@distkv/transport-ssh/internal"
 import { Effect, type Scope } from "effect"
 import { once } from "node:events"
@@ -9,6 +10,7 @@ import { type AddressInfo, createServer, type Socket } from "node:net"
 import { ServedCertificate } from "../http/listener/ServedCertificate.ts"
 import { tlsHandshakes } from "../http/listener/TlsHandshakes.ts"
 import type { Listen, TlsFiles } from "../options/ServerConfig.ts"
+import { ConnectionLimit } from "./ConnectionLimit.ts"
 
 export interface RedisListener {
   /** The IP address that it is bound to. */
@@ -34,8 +36,9 @@ export const listenForRedis = Effect.fnUntraced(function*(
   const sockets = new Set<Socket>()
   let begin: ((socket: Socket) => void) | undefined
   const server = createServer({ allowHalfOpen: true, noDelay: true, keepAlive: true, keepAliveInitialDelay })
-  // The margin lets clients beyond the limit get Redis' error.
-  server.maxConnections = maxConnections + 100
+  const limit = new ConnectionLimit(readDescriptorLimit(), (message) => void fork(Effect.logWarning(message)))
+  server.maxConnections = limit.maxSockets
+  server.on("drop", () => limit.noteRefusal())
   server.on("connection", (socket) => {
     sockets.add(trackHandle(socket))
     socket.on("error", () => socket.destroy()).once("close", () => sockets.delete(socket))
@@ -60,7 +63,8 @@ export const listenForRedis = Effect.fnUntraced(function*(
   const name = isWildcard(host) ? "localhost" : certificate === null ? bound.address : host
   if (certificate !== null) yield* Effect.forkScoped(certificate.follow(name))
   const start = (take: (socket: Socket) => void): void => {
-    begin = certificate === null ? take : tlsHandshakes(certificate, loginTimeoutMs, () => false, take)
+    const admit = (socket: Socket): void => void (limit.admit(socket) && take(socket))
+    begin = certificate === null ? admit : tlsHandshakes(certificate, loginTimeoutMs, () => false, admit)
     sockets.forEach((socket) => begin!(socket))
   }
   return {

@@ -3,6 +3,7 @@ import { verbatim } from "../../protocol/Reply.ts"
 import { redisVersion } from "../../protocol/Version.ts"
 import type { Client } from "../../state/Client.ts"
 import type { Handler } from "../../state/Command.ts"
+import { readResidentBytes } from "../../state/readResidentBytes.ts"
 
 type Section = (client: Client) => Record<string, string | number>
 
@@ -25,7 +26,7 @@ const describeServer: Section = ({ localAddress, server }) => ({
 
 /** As in Redis, the ratio compares the whole process with the keys. Here, that process may be a service too. */
 const describeMemory: Section = ({ server: { activity, keyspace, memory, options } }) => {
-  const rss = process.memoryUsage.rss()
+  const rss = readResidentBytes()
   return {
     ...withHuman("used_memory", memory.used),
     ...withHuman("used_memory_rss", rss),

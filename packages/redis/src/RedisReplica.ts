@@ -8,8 +8,10 @@ import type { CallRunner } from "./execution/CallRunner.ts"
 import type { Channels } from "./forwarding/Channels.ts"
 import type { RedisDetails } from "./inspection/Report.ts"
 import type { MemoryBudget } from "./protocol/MemoryBudget.ts"
+import { Claims } from "./replication/Claims.ts"
 import { DiskRoom } from "./replication/DiskRoom.ts"
 import { ForeignKeys } from "./replication/ForeignKeys.ts"
+import { HealthReports } from "./replication/HealthReports.ts"
 import { MaxMemory, type MemoryOptions } from "./replication/MaxMemory.ts"
 import { OwnerReports } from "./replication/OwnerReports.ts"
 import type { JournalSizes, Parts } from "./replication/Parts.ts"
@@ -70,8 +72,11 @@ export const startReplica = Effect.fnUntraced(function*(
   const redisClock = new RedisClock({ ...options, now, describeReplica })
   const storesReplies = (): boolean => options.readLevel() >= 2
   const room = new DiskRoom(kv, now)
-  const parts = { ...options, kv, nodeId, now, storesReplies, replayer, clock: redisClock, room, maxMemory }
-  const succession = new Succession(parts, forwarder)
+  const isAvailable = (): boolean => succession.isAvailable && !options.stop.expectsClose()
+  const health = new HealthReports({ ...options, kv, fork, now, isAvailable })
+  const common = { ...options, claims: new Claims(options.channels), health }
+  const parts = { ...common, kv, nodeId, now, storesReplies, replayer, clock: redisClock, room, maxMemory }
+  const succession: Succession = new Succession(parts, forwarder, fork)
   const foreignKeys = new ForeignKeys(kv, now)
   const [readTime, readOwner] = [() => redisClock.read(), () => forwarder.owner]
   const reports = new OwnerReports({ ...options, nodeId, fork, now, readTime, readOwner })

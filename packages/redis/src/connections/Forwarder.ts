@@ -122,11 +122,13 @@ export class Forwarder {
     { disableYield: true }
   )
 
-  /** Lasts as long as that member serves this replica. Returns false if it never did. */
+  /** Lasts as long as that member serves this replica. Returns false if it never did. An interruption leaves it. */
   forwardTo(owner: string): Effect.Effect<boolean> {
     return Effect.callback((resume) => {
       let wasWelcomed = false
+      let dialed: Channel | undefined
       const hasLane = this.#channels.dial(owner, (channel) => {
+        dialed = channel
         this.awaitsWelcome = true
         return {
           receive: (packet) => {
@@ -141,6 +143,7 @@ export class Forwarder {
         }
       })
       if (!hasLane) resume(Effect.succeed(false))
+      return Effect.sync(() => dialed?.close())
     })
   }
 

@@ -56,14 +56,18 @@ export class Owner {
   #reader: Reader | undefined
   /** What replicas are told, and what the batches do. */
   readonly #facts = { clusterId: "", storesReplies: false }
+  readonly #deposed: string | null
+  /** The revision of its claim, from its commit until the resignation. */
+  #claimRevision: number | null = null
   #voters = 1
   #isServing = false
   #isResigning = false
   #confirmedAt = -Infinity
   #doubtedAt = -Infinity
 
-  /** `revision` is that of the `redis/owner` to replace. */
-  constructor(parts: Parts, revision: number) {
+  /** `revision` is that of the `redis/owner` to replace. `deposed` is announced with the claim. */
+  constructor(parts: Parts, revision: number, deposed: string | null) {
+    this.#deposed = deposed
     this.#parts = parts
     this.#fence = new Fence(parts.kv, parts.room, revision)
   }
@@ -78,6 +82,7 @@ export class Owner {
   check(status: Status, isInDoubt: boolean): void {
     const now = this.#parts.now()
     this.#voters = countVoters(status)
+    this.#announce(status)
     // Only a claim writes the record, since that moves the fence.
     if (this.#isServing && this.#parts.maxMemory.wouldRise(this.#listDefaults(status))) this.resign()
     if (this.#facts.storesReplies !== this.#parts.storesReplies()) this.#hasWork.openUnsafe()
@@ -93,7 +98,8 @@ export class Owner {
       // Others may see the claim before this node does.
       channels.accept = this.#replicas.accept
       while (true) {
-        const revision = yield* this.#setRecord({ node: nodeId })
+        const revision = this.#claimRevision = yield* this.#setRecord({ node: nodeId })
+        this.#announce(yield* kv.status)
         const images = new ImageWriter(this.#parts, this.#fence, yield* replayer.readImage(revision))
         yield* replayer.catchUp
         const status = yield* kv.status
@@ -203,6 +209,7 @@ export class Owner {
 
   /** If the resignation cannot be stored, the replicas still get their `Goodbye`, and find the owner gone. */
   readonly #handOver = Effect.fnUntraced(function*(this: Owner) {
+    this.#claimRevision = null
     const states = yield* this.#parts.run("dismiss")
     yield* this.#setRecord({ replicas: this.#replicas.joined }).pipe(
       Effect.timeout(handOverMs),
@@ -225,6 +232,14 @@ export class Owner {
     maxMemory.takeRecord(record)
     return revision
   })
+
+  /** Tells the claim to the replicas that have not come yet. */
+  #announce({ members, nodeId }: Status): void {
+    if (this.#claimRevision === null) return
+    const { joined } = this.#replicas
+    const absent = members.map(({ id }) => id).filter((id) => id !== nodeId && !joined.includes(id))
+    this.#parts.claims.announce({ revision: this.#claimRevision, deposed: this.#deposed }, absent)
+  }
 
   #listDefaults(status: Status): Array<number | undefined> {
     return this.#parts.clock.listReports(status).map((report) => report?.defaultMaxMemory)

@@ -2,7 +2,9 @@ import type { DistKv } from "@distkv/core"
 import type { InstantReads } from "@distkv/core/internal"
 import type { CallRunner } from "../execution/CallRunner.ts"
 import type { Channels } from "../forwarding/Channels.ts"
+import type { Claims } from "./Claims.ts"
 import type { DiskRoom } from "./DiskRoom.ts"
+import type { HealthReports } from "./HealthReports.ts"
 import type { MaxMemory } from "./MaxMemory.ts"
 import type { RedisClock } from "./RedisClock.ts"
 import type { Replayer } from "./Replayer.ts"
@@ -21,6 +23,8 @@ export interface Parts extends JournalSizes {
   readonly kv: DistKv["Service"]
   readonly run: CallRunner
   readonly channels: Channels
+  readonly claims: Claims
+  readonly health: HealthReports
   readonly replayer: Replayer
   readonly room: DiskRoom
   readonly clock: RedisClock

@@ -4,6 +4,7 @@
  *
  *     the owner …            Raft's leader        another voter
  *     serves                 asks it to resign    forwards to it
+ *     is stalled             claims after 1 s     leaves it when that claim is announced
  *     has resigned           claims at once       claims after `vacantMs`
  *     cannot be reached      claims at once       claims after `unreachableMs`
  *
@@ -14,9 +15,11 @@ import type { Status } from "@distkv/core"
 import { Effect, Latch, Semaphore } from "effect"
 import type { Outage } from "../connections/Connection.ts"
 import type { Forwarder } from "../connections/Forwarder.ts"
-import { Fence } from "./Fence.ts"
+import { Deposed, Fence } from "./Fence.ts"
 import { decodeOwner, encodeOwner, ownerKey } from "./Layout.ts"
+import { MemoryTransfer } from "./MemoryTransfer.ts"
 import { Owner } from "./Owner.ts"
+import { OwnerProgress } from "./OwnerProgress.ts"
 import type { Parts } from "./Parts.ts"
 
 const vacantMs = 300
@@ -55,6 +58,8 @@ const isVoter = ({ members, nodeId }: Status): boolean =>
 export class Succession {
   readonly #parts: Parts
   readonly #forwarder: Forwarder
+  readonly #fork: (effect: Effect.Effect<void>) => void
+  readonly #memoryTransfer: MemoryTransfer
   /** Held by whoever uses the runner: the follower or the owner. */
   readonly #runnerLock = Semaphore.makeUnsafe(1)
   /** The last failure of each loop. */
@@ -63,6 +68,10 @@ export class Succession {
   readonly #news = { search: Latch.makeUnsafe(false), follow: Latch.makeUnsafe(true) }
   #checkedRevision = -1
   #owner: Owner | null = null
+  /** The other replica to which this one has a channel. */
+  #remoteOwner: { readonly id: string; readonly progress: OwnerProgress; readonly isStalled: Latch.Latch } | null = null
+  /** The owner that this replica has just left as stalled. The next search does not return to it. */
+  #stalledOwner: string | null = null
   #isClosing = false
   /** Since when all voters are connected, and none has a lane for Redis. */
   #lacksLanesSince = Infinity
@@ -71,9 +80,16 @@ export class Succession {
   /** The revision of `redis/owner` under which no owner was found, and since when. */
   #ownerless: { readonly revision: number; readonly since: number } | null = null
 
-  constructor(parts: Parts, forwarder: Forwarder) {
+  constructor(parts: Parts, forwarder: Forwarder, fork: (effect: Effect.Effect<void>) => void) {
     this.#parts = parts
     this.#forwarder = forwarder
+    this.#fork = fork
+    this.#memoryTransfer = new MemoryTransfer(parts)
+  }
+
+  /** Whether this replica owns the keys, or could take them without loading. */
+  get isAvailable(): boolean {
+    return this.#isReady || (this.#owner !== null && !this.#isClosing)
   }
 
   /** Why there is no owner, or why this replica could not take over. */
@@ -101,7 +117,17 @@ export class Succession {
     if (hasChanged || (isVoter(status) && !this.#isReady)) this.#news.follow.openUnsafe()
     this.#owner?.check(status, hasChanged || !status.ready.leader || !status.ready.applied)
     if (!isVoter(status)) this.#owner?.resign()
-    else if (status.role === "leader" && this.#owner === null && this.#isReady) this.#forwarder.post({ _tag: "Resign" })
+    else if (status.role === "leader" && this.#owner === null && this.#isReady) this.#askToResign(status)
+    const transfer = this.#memoryTransfer.check(status, this.#forwarder.owner, this.#failures.follow?.code === "OOM")
+    if (transfer !== undefined) this.#fork(transfer)
+  }
+
+  /** Below level 2, leaving an owner would close the connections that have a write in progress, so a leader waits. */
+  #askToResign(status: Status): void {
+    const [{ health, storesReplies }, remote] = [this.#parts, this.#remoteOwner]
+    this.#forwarder.post({ _tag: "Resign" })
+    if (remote === null || !storesReplies()) return
+    if (remote.progress.check(status, remote.id, health.poll(remote.id)?.applied)) remote.isStalled.openUnsafe()
   }
 
   /** Hands the key space over if this replica owns it, and claims it no more. */
@@ -118,17 +144,26 @@ export class Succession {
 
   /** Returns the pause before the next search. */
   readonly #search: Effect.Effect<number, Failure> = Effect.gen({ self: this }, function*() {
-    const { kv, maxMemory, nodeId, now, room } = this.#parts
+    const { claims, kv, maxMemory, nodeId, now, room, storesReplies } = this.#parts
     if (!this.#isWanted) yield* this.#awaitFirstClient()
-    const earlier = this.#ownerless
-    this.#ownerless = null
-    const { entries: [entry] } = yield* kv.getMany([ownerKey], { timeout: unreachableMs })
+    const [earlier, stalled, announced] = [this.#ownerless, this.#stalledOwner, claims.takeOwner()]
+    this.#ownerless = this.#stalledOwner = null
+    if (announced !== null && announced !== stalled && !this.#isClosing) {
+      const follow = Effect.andThen(this.#learnRecord, Effect.never)
+      if (yield* Effect.raceFirst(this.#forwardTo(announced), follow)) return 0
+    }
+    // A stalled owner still announces itself to the leader that has left it.
+    const awaitNews = stalled === null ? Effect.as(claims.awaitAnnouncement, null) : Effect.never
+    const answer = yield* Effect.raceFirst(kv.getMany([ownerKey], { timeout: unreachableMs }), awaitNews)
+    if (answer === null) return 0
+    const { entries: [entry] } = answer
     const record = yield* decodeOwner(entry)
     const { node, replicas } = record
     maxMemory.takeRecord(record)
     if (this.#isClosing) return yield* Effect.never
-    if (node !== null && node !== nodeId && (yield* this.#forwarder.forwardTo(node))) return 0
     const revision = entry?.modRevision ?? 0
+    claims.noteRevision(revision)
+    if (node !== null && node !== nodeId && node !== stalled && (yield* this.#forwardTo(node))) return 0
     this.#ownerless = earlier?.revision === revision ? earlier : { revision, since: now() }
     const waitedMs = now() - this.#ownerless.since
     const status = yield* kv.status
@@ -136,11 +171,38 @@ export class Succession {
     if (entry === null && !isVoter(status)) yield* new Fence(kv, room, 0).setOwner(encodeOwner({}))
     const isDue = status.role === "leader" || waitedMs >= (node === null || node === nodeId ? vacantMs : unreachableMs)
     if (!isDue || !isVoter(status) || !this.#isReady) return Math.min(leastPauseMs + waitedMs / 8, mostPauseMs)
+    // In a full container, following the log can take long, and another voter claims meanwhile.
+    if ((yield* Effect.raceFirst(this.#runnerLock.withPermit(Effect.void), awaitNews)) === null) return 0
+    const deposed = storesReplies() && node !== nodeId ? node ?? stalled : null
     yield* this.#runnerLock.withPermit(
-      Effect.suspend(() => this.#isReady ? this.#own(revision, replicas) : Effect.void)
+      Effect.suspend(() => this.#isReady ? this.#own(revision, replicas, deposed) : Effect.void)
     )
     return 0
   })
+
+  /** Reads the settings in the record of an announced owner. A node with a stalled disk must try again and again. */
+  readonly #learnRecord: Effect.Effect<void> = Effect.suspend(() => this.#parts.kv.getMany([ownerKey])).pipe(
+    Effect.flatMap(({ entries }) => decodeOwner(entries[0])),
+    Effect.map((record) => this.#parts.maxMemory.takeRecord(record)),
+    Effect.tapError(({ message }) => Effect.delay(Effect.logDebug(`${ownerKey} was not read: ${message}`), repairMs)),
+    Effect.eventually
+  )
+
+  /** Lasts until that owner ends the channel, is deposed or stalls. Returns false if it has refused this replica. */
+  #forwardTo(id: string): Effect.Effect<boolean> {
+    const { isStalled } = this.#remoteOwner = { id, progress: new OwnerProgress(), isStalled: Latch.makeUnsafe(false) }
+    const awaitStall = Effect.flatMap(isStalled.await, () => {
+      this.#stalledOwner = id
+      return Effect.logWarning(
+        `${id} owns the Redis keys, but has made no progress for a second, so this node takes them`
+      )
+    })
+    const leave = Effect.as(Effect.raceFirst(awaitStall, this.#parts.claims.awaitDeposition(id)), true)
+    return Effect.ensuring(
+      Effect.raceFirst(this.#forwarder.forwardTo(id), leave),
+      Effect.sync(() => this.#remoteOwner = null)
+    )
+  }
 
   readonly #awaitFirstClient = Effect.fnUntraced(function*(this: Succession) {
     const { isUsed } = this.#forwarder
@@ -152,16 +214,19 @@ export class Succession {
     this.#isWanted = true
   })
 
-  #own(revision: number, replicas: ReadonlyArray<string>): Effect.Effect<void, Failure> {
+  #own(revision: number, replicas: ReadonlyArray<string>, deposed: string | null): Effect.Effect<void, Failure> {
     // The owner closes its own replica's channel like any other, and `#search` does not run meanwhile.
     const forward = Effect.andThen(this.#forwarder.forwardTo(this.#parts.nodeId), Effect.sleep(leastPauseMs))
     const onReady = Effect.andThen(
       Effect.logInfo("this node now executes Redis' commands"),
       Effect.forkScoped(Effect.repeat(forward, { until: () => this.#isClosing }), { startImmediately: true })
     )
-    this.#owner = new Owner(this.#parts, revision)
+    this.#owner = new Owner(this.#parts, revision, deposed)
     return this.#owner.own(replicas, onReady).pipe(
       Effect.scoped,
+      Effect.raceFirst(
+        Effect.andThen(this.#parts.claims.awaitDeposition(this.#parts.nodeId), Effect.fail(new Deposed()))
+      ),
       Effect.tapError(({ message }) => Effect.logInfo(`this node does not execute Redis' commands: ${message}`)),
       Effect.ensuring(Effect.sync(() => {
         this.#owner = null
@@ -181,18 +246,20 @@ export class Succession {
   })
 
   #repeat(loop: "search" | "follow", step: Effect.Effect<number, Failure>): Effect.Effect<never> {
+    const pause = (ms: number): Effect.Effect<void> =>
+      loop === "search" ? Effect.raceFirst(Effect.sleep(ms), this.#parts.claims.awaitAnnouncement) : Effect.sleep(ms)
     const fail = ({ _tag, message }: Failure): Effect.Effect<void> => {
       const code = lastingCodes[_tag] ?? null
       const isNew = this.#failures[loop]?.reason !== message
       this.#failures[loop] = { reason: message, code }
-      if (code === null && _tag !== "RunnerFailed") return Effect.sleep(_tag === "Deposed" ? leastPauseMs : mostPauseMs)
+      if (code === null && _tag !== "RunnerFailed") return pause(_tag === "Deposed" ? leastPauseMs : mostPauseMs)
       const report = isNew ? Effect.logError(`this node cannot serve Redis: ${message}`) : Effect.void
-      return Effect.andThen(report, Effect.sleep(_tag === "KeysTooLarge" ? reloadMs : repairMs))
+      return Effect.andThen(report, pause(_tag === "KeysTooLarge" ? reloadMs : repairMs))
     }
     return step.pipe(
       Effect.flatMap((pauseMs) => {
         this.#failures[loop] = null
-        return Effect.sleep(pauseMs)
+        return pause(pauseMs)
       }),
       Effect.catch(fail),
       Effect.catchDefect((defect) => Effect.delay(Effect.logError("Redis' replication has failed", defect), repairMs)),

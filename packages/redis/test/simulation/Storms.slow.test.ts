@@ -50,6 +50,7 @@ const faults: Readonly<Record<string, Fault>> = {
   resetLanes: ({ lanes }, id) => lanes.reset(id),
   killThread: ({ deadRunners }, id) => void deadRunners.add(id),
   jumpClock: ({ sim }, id, random) => sim.node(id).host?.jumpWallClock(random.int(-3000, 3000)),
+  stallDisk: ({ sim }, id) => sim.node(id).disk.logDevice.hang(),
   fillDisks: ({ sim }) => sim.nodes.forEach(({ disk }) => void (disk.spaceLeft = 0))
 }
 

@@ -16,10 +16,23 @@ const makeGroup = (name: string, bytes: number): string => {
   return group
 }
 
-/** Makes a cgroup, and returns a command that starts in it. Without a size, the command stays as it is. */
-export const limitMemory = (name: string, containerMiB: number | undefined, command: Command): Command => {
+/**
+ * Makes a cgroup, and returns a command that starts in it, or with `isInherited` in a cgroup below it. Without a size,
+ * the command stays as it is.
+ */
+export const limitMemory = (
+  name: string,
+  containerMiB: number | undefined,
+  command: Command,
+  isInherited: boolean = false
+): Command => {
   if (containerMiB === undefined) return command
-  const procs = join(makeGroup(name, containerMiB * 2 ** 20), "cgroup.procs")
+  const group = join(makeGroup(name, containerMiB * 2 ** 20), isInherited ? "inner" : "")
+  if (isInherited) {
+    mkdirSync(group)
+    groups.unshift(group)
+  }
+  const procs = join(group, "cgroup.procs")
   return ["sh", "-c", 'echo $$ > "$0" && exec "$@"', procs, ...command]
 }
 

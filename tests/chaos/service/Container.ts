@@ -1,5 +1,5 @@
 /** A replica of `programs/memory.mjs` in a memory cgroup of its own. */
-import { drawPort, pidOf, readMemory, until } from "@distkv/harness"
+import { type Command, drawPort, pidOf, readMemory, until } from "@distkv/harness"
 import { readdirSync, readFileSync, statSync } from "node:fs"
 import { join } from "node:path"
 import { limitMemory } from "./Cgroups.ts"
@@ -10,6 +10,10 @@ export const MiB: number = 2 ** 20
 export interface Limits {
   /** Without it, the replica has no cgroup. */
   readonly containerMiB?: number
+  /** The limit is on the cgroup above the replica's own. */
+  readonly isInherited?: boolean
+  /** For `ulimit -n`. */
+  readonly descriptors?: number
   /** For `--max-old-space-size`. */
   readonly heapMiB?: number
 }
@@ -17,6 +21,7 @@ export interface Limits {
 /** What the program's route answers. */
 export interface Description {
   readonly isOwner: boolean
+  readonly term: number
   readonly isWritingImage: boolean
   readonly keys: number | null
   readonly usedMemory: number | null
@@ -38,13 +43,15 @@ export class Container {
 
   /** The service holds a tenth of the container. */
   static async create(project: string, name: string, limits: Limits, env: Record<string, string>): Promise<Container> {
-    const { containerMiB, heapMiB } = limits
+    const { containerMiB, descriptors, heapMiB, isInherited } = limits
     const heldBytes = Math.round((containerMiB ?? 0) * MiB / 10)
     const flags = heapMiB === undefined ? [] : [`--max-old-space-size=${heapMiB}`]
     const draw = async (): Promise<string> => String(await drawPort())
     const ports = { PORT: await draw(), REDIS_PORT: await draw(), DASHBOARD_PORT: await draw() }
-    const variables = { ...env, ...ports, HELD_BYTES: String(heldBytes) }
-    const command = limitMemory(name, containerMiB, [process.execPath, ...flags, "memory.mjs"])
+    const variables = { ...env, ...ports, HELD_BYTES: String(heldBytes), CONTAINER_MIB: String(containerMiB ?? 0) }
+    const program: Command = [process.execPath, ...flags, "memory.mjs"]
+    const limited: Command = descriptors === undefined ? program : ["prlimit", `--nofile=${descriptors}`, ...program]
+    const command = limitMemory(name, containerMiB, limited, isInherited)
     return new Container(new Replica(name, project, "", variables, command), heldBytes)
   }
 
@@ -61,6 +68,11 @@ export class Container {
     this.replica.checkAlive()
     const response = await fetch(this.replica.url, { signal: AbortSignal.timeout(stallMs) })
     return await response.json() as Description
+  }
+
+  /** Makes the service fill its container, or use up its file descriptors. */
+  async tell(order: `fill?percent=${number}` | "take-descriptors"): Promise<void> {
+    await (await fetch(`${this.replica.url}/${order}`, { signal: AbortSignal.timeout(stallMs) })).text()
   }
 
   async awaitKeys(keys: number): Promise<void> {

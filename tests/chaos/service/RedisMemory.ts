@@ -107,18 +107,24 @@ export const fillOneNode = (limits: Limits) => (project: string): Promise<Readon
     ...await keepJobs(project, limits)
   ])
 
-const startThree = async (project: string, limits: Limits, more: Record<string, string>): Promise<Array<Container>> => {
+export const startThree = async (
+  project: string,
+  limits: Limits,
+  more: Record<string, string>,
+  makeDataDir?: (directory: string) => void
+): Promise<Array<Container>> => {
   const ports = [await drawPort(), await drawPort(), await drawPort()]
   const shared = { PEERS: ports.map((port) => `127.0.0.1:${port}`).join(), SECRET: crypto.randomUUID() }
   return await Promise.all(ports.map(async (port) => {
-    const env = { ...shared, ...more, RAFT: String(port), POLICY: "allkeys-lru" }
+    const env = { ...shared, RAFT: String(port), POLICY: "allkeys-lru", ...more }
     const container = await Container.create(project, `n${port}`, limits, env)
+    makeDataDir?.(container.replica.dataDir)
     await container.start()
     return container
   }))
 }
 
-const findOwner = (all: ReadonlyArray<Container>): Promise<Container> =>
+export const findOwner = (all: ReadonlyArray<Container>): Promise<Container> =>
   until("an owner", stallMs, async () => {
     const descriptions = await Promise.all(all.map((one) => one.describe()))
     return all.find((_, i) => descriptions[i]!.isOwner)

@@ -10,6 +10,7 @@ import { consumeThroughKills } from "./RedisGroups.ts"
 import { moreLibraries, waitOutOutages } from "./RedisLibraries.ts"
 import { fillOneNode, fillThreeReplicas } from "./RedisMemory.ts"
 import { bullmqInStorm, moveFromRedis, scaleToZero, updateWithClients } from "./RedisScenarios.ts"
+import { exhaustOneNode, fillOwners, stallOwners } from "./RedisSickOwner.ts"
 import { growLargeValues, upgradeFullStore } from "./RedisSizes.ts"
 import { rollBackFromBucket, upgradeAndRollBack } from "./RedisUpgrade.ts"
 import { type Replica, stallMs, startReplicas } from "./Replicas.ts"
@@ -248,6 +249,9 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
     description: "the same with a thread, and with a folder as their bucket",
     play: fillThreeReplicas({ containerMiB: 512 }, true)
   }],
+  ["redis-stalled-owner", { description: "the owner's disk stalls, and the others go on", play: stallOwners }],
+  ["redis-full-owner", { description: "the owner's container fills, and then all do", play: fillOwners }],
+  ["redis-exhausted", { description: "a node runs out of memory and of file descriptors", play: exhaustOneNode }],
   ["redis-large", {
     description: "two million members, and 2 GiB of keys, take time and memory in proportion",
     play: growLargeValues

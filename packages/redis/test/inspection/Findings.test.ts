@@ -41,7 +41,13 @@ it("a full disk and a full container are named as such", () => {
   redis.engine.diskLimit = { bytes: Infinity }
   assert.deepStrictEqual(kinds(), ["diskFull"])
   redis.engine.diskLimit = null
-  redis.engine.limitKeys(undefined, { keyBytes: 20_000, reason: "it is tight", bytesPerMs: 1, holdsKeys: true })
+  redis.engine.limitKeys(undefined, {
+    keyBytes: 20_000,
+    reason: "it is tight",
+    bytesPerMs: 1,
+    holdsKeys: true,
+    freeBytes: 0
+  })
   assert.match(String(fill("page:", 30).at(-1)), /^-OOM/)
   assert.match(find()[0]!.title, /OOM, because it is tight/)
   redis.callAll("DEL page:0 page:1")

@@ -1,9 +1,12 @@
 // A service with default options that holds some memory of its own. Its route says what its node is doing.
 import { open } from "distkv/promises"
+import { openSync, readFileSync } from "node:fs"
 import { createServer } from "node:http"
+import { setImmediate } from "node:timers/promises"
 
 const {
   BACKUP,
+  CONTAINER_MIB,
   DASHBOARD_PORT,
   DATA_DIR,
   HAS_HTTP,
@@ -30,18 +33,37 @@ const opening = open({
 
 const describe = async () => {
   const kv = await opening
-  const { nodeId, redis: status } = await kv.status()
+  const { nodeId, redis: status, term } = await kv.status()
   const range = { prefix: "redis/image", limit: 1, consistency: "stale" }
   const [record] = (await kv.list(range)).entries
   const [newest] = (await kv.list({ ...range, keysOnly: true, reverse: true })).entries
   const finished = record?.key === "redis/image" ? JSON.parse(record.text()).upTo : 0
   const isWritingImage = Number(newest?.key.split("/")[2]) > finished
-  return { ...status, isOwner: status.owner === nodeId, isWritingImage, heldBytes: held.length }
+  return { ...status, term, isOwner: status.owner === nodeId, isWritingImage, heldBytes: held.length }
+}
+
+const ballast = []
+const fill = async (percent) => {
+  const readMiB = () => Number(/^RssAnon:\s+(\d+)/m.exec(readFileSync("/proc/self/status", "utf8"))[1]) / 1024
+  for (; readMiB() < Number(CONTAINER_MIB) * percent / 100; await setImmediate()) ballast.push(Buffer.alloc(4 << 20, 1))
+}
+
+const takeDescriptors = () => {
+  try {
+    for (let i = 0; i < 1000; i++) openSync("/dev/null", "r")
+  } catch (error) {
+    if (error.code !== "EMFILE") throw error
+  }
 }
 
 const server = createServer((request, response) => {
   // An empty replica opens only when it has caught up, which may take longer than a start may.
   if (request.url === "/health") return void response.end()
+  if (request.url.startsWith("/fill?")) return void fill(Number(request.url.split("=")[1])).then(() => response.end())
+  if (request.url === "/take-descriptors") {
+    setInterval(takeDescriptors, 10).unref()
+    return void response.end()
+  }
   describe().then(
     (body) => response.end(JSON.stringify(body)),
     (error) => response.writeHead(503).end(String(error))

@@ -18,7 +18,7 @@ const longestPauseMs = 2000
 /** Counts in each way and adds keys on each replica, with clients that never retry. Returns their longest waits. */
 const writeDuring = async (all: ReadonlyArray<Container>, fault: () => Promise<unknown>): Promise<Array<number>> => {
   const problems: Array<string> = []
-  let isOver = false
+  let [isOver, warmClients] = [false, 0]
   const write = async ({ replica }: Container): Promise<number> => {
     const waits = await Promise.all(
       Object.entries(increments).map(async ([name, increment]) => {
@@ -28,6 +28,10 @@ const writeDuring = async (all: ReadonlyArray<Container>, fault: () => Promise<u
           await increment(client, key, n)
           await client.check([["set", `${key}:${n}`, n], "OK"])
           if (isOver) break
+          if (n > 1) continue
+          // The first round, which connects and compiles Lua, comes before the fault.
+          client.longestWaitMs = 0
+          warmClients++
         }
         client.close()
         return client.longestWaitMs
@@ -35,28 +39,39 @@ const writeDuring = async (all: ReadonlyArray<Container>, fault: () => Promise<u
     )
     return Math.max(...waits)
   }
-  const [waits] = await Promise.all([Promise.all(all.map(write)), sleep(2000).then(fault).finally(() => isOver = true)])
+  const areWarm = (): true | undefined => warmClients === all.length * Object.keys(increments).length || undefined
+  const played = until("all clients have written", stallMs, areWarm).then(fault).finally(() => isOver = true)
+  const [waits] = await Promise.all([Promise.all(all.map(write)), played])
   if (problems.length > 0) throw new Violation(problems.join("; "))
   return waits
 }
 
-const mountLoopDevice = (directory: string): void => {
+const mountLoopDevice = (directory: string, image: string, size: string): void => {
   mkdirSync(directory)
-  system("mkfs.ext4", "-q", "-E", "lazy_journal_init=1", `${directory}.image`, "4g")
-  system("mount", "-o", "loop,noinit_itable", `${directory}.image`, directory)
+  system("mkfs.ext4", "-q", "-E", "lazy_journal_init=1", image, size)
+  system("mount", "-o", "loop,noinit_itable", image, directory)
   atExit(() => system("umount", "--lazy", directory))
 }
 
+/**
+ * The data's device lies in a second file system, and stalls while that one is frozen. Freezing the data's own file
+ * system would stop the whole process.
+ */
+const mountVolume = (directory: string): void => {
+  mountLoopDevice(`${directory}.volume`, `${directory}.image`, "3g")
+  mountLoopDevice(directory, `${directory}.volume/image`, "2g")
+}
+
 export const stallOwners: Play = async (project) => {
-  const all = await startThree(project, {}, {}, mountLoopDevice)
+  const all = await startThree(project, {}, {}, mountVolume)
   await sendAll(all[0]!.port, sessions, [0, 1000])
   const figures: Array<Figure> = []
   for (let round = 1; round <= 3; round++) {
     await sleep(3000)
     const owner = await findOwner(all)
     const waits = await writeDuring(all, async () => {
-      system("fsfreeze", "--freeze", owner.replica.dataDir)
-      const thaw = atExit(() => system("fsfreeze", "--unfreeze", owner.replica.dataDir))
+      system("fsfreeze", "--freeze", `${owner.replica.dataDir}.volume`)
+      const thaw = atExit(() => system("fsfreeze", "--unfreeze", `${owner.replica.dataDir}.volume`))
       await sleep(8000)
       thaw()
       await sleep(2000)

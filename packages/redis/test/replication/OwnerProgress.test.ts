@@ -6,13 +6,13 @@ import { OwnerProgress } from "../../src/replication/OwnerProgress.ts"
 type View = (check: number) => { indexes: Array<number>; reported?: number; applied?: number; term?: number }
 
 const cases: ReadonlyArray<readonly [string, View, stalledAt: number]> = [
-  ["confirms nothing", () => ({ indexes: [0, 9, 9] }), 4],
-  ["confirms entries, but applies none", (n) => ({ indexes: [9 + n, 9 + n, 9 + n], reported: 5 }), 4],
+  ["confirms nothing", () => ({ indexes: [0, 9, 9] }), 3],
+  ["confirms entries, but applies none", (n) => ({ indexes: [9 + n, 9 + n, 9 + n], reported: 5 }), 3],
   ["applies as little as the leader", () => ({ indexes: [9, 9, 9], reported: 5, applied: 5 }), -1],
   ["has all entries", () => ({ indexes: [9, 9, 9] }), -1],
-  ["lags, but advances", (n) => ({ indexes: [Math.floor(n / 4), 9, 9] }), -1],
+  ["lags, but advances", (n) => ({ indexes: [Math.floor(n / 3), 9, 9] }), -1],
   ["is as slow as the quorum", () => ({ indexes: [5, 9, 5] }), -1],
-  ["stalls under a leader that is elected again", (n) => ({ indexes: [0, 9, 9], term: n < 3 ? 1 : 2 }), 7]
+  ["stalls under a leader that is elected again", (n) => ({ indexes: [0, 9, 9], term: n < 3 ? 1 : 2 }), 6]
 ]
 
 it.for(cases)("a leader judges an owner that %s (I209)", ([, view, stalledAt]) => {

@@ -44,7 +44,7 @@ it("a full disk and a full container are named as such", () => {
   redis.engine.limitKeys(undefined, {
     keyBytes: 20_000,
     reason: "it is tight",
-    bytesPerMs: 1,
+    bytesPerMs: Infinity,
     holdsKeys: true,
     freeBytes: 0
   })

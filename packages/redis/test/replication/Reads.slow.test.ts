@@ -54,6 +54,8 @@ describe("a deposed owner", () => {
     cluster.ask(writer, "SET a old")
     cluster.ask(client, "GET a")
     // It hands its leadership over, and hears nothing of Raft from then on. Its lane to the other follower stays.
+    // That follower misses the announcement of the next owner.
+    cluster.channels.get(begun.other)!.takeLetter = () => {}
     let hasHandedOver = false
     sim.network.filter = ({ message, to }) => {
       hasHandedOver ||= message._tag === "TimeoutNow"

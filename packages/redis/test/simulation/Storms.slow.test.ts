@@ -138,7 +138,12 @@ it.for(listSeeds(isFull ? 60 : 2))(
   (seed) => {
     const [cluster, workload, random] = begin(seed)
     workload.mustStayOpen = true
-    play(cluster, workload, random, Object.keys(faults).filter((name) => name !== "changeVoters"))
+    play(
+      cluster,
+      workload,
+      random,
+      Object.keys(faults).filter((name) => name !== "changeVoters" && name !== "stallDisk")
+    )
     assertOutcome(cluster, workload)
     assert.isNotEmpty(workload.disturbances)
     assert.isAbove(Math.min(workload.counts.delivered, workload.counts.events), 0)
@@ -176,6 +181,17 @@ it.for(listSeeds(isFull ? 40 : 1))("seed %i: one wrong clock changes nothing (I1
   workload.watchTime(cluster.awaitOwner())
   const names = ["transfer", "transfer", "close", "killAfterCommit", "isolate", "pause", "resetLanes"]
   play(cluster, workload, random, names)
+  assertOutcome(cluster, workload)
+})
+
+it.for(listSeeds(isFull ? 40 : 1))("seed %i: stalled owners lose nothing (I190)", { timeout: 600_000 }, (seed) => {
+  const [cluster, workload, random] = begin(seed, { without: [] })
+  workload.mustStayOpen = true
+  cluster.sim.run(random.between(200, 500))
+  faults["stallDisk"]!(cluster, cluster.awaitOwner(), random)
+  cluster.sim.until("a deposed owner (I208)", () => cluster.logged.some((line) => line.includes("no progress")), 5000)
+  cluster.sim.run(random.pick([0, 5, 50, 500]))
+  play(cluster, workload, random, [random.pick(["stallDisk", "transfer", "resetLanes", "killAfterCommit", "pause"])])
   assertOutcome(cluster, workload)
 })
 

@@ -65,7 +65,8 @@ const mountVolume = (directory: string): void => {
 export const stallOwners: Play = async (project) => {
   const all = await startThree(project, {}, {}, mountVolume)
   await sendAll(all[0]!.port, sessions, [0, 1000])
-  const figures: Array<Figure> = []
+  const usual = await writeDuring(all, () => sleep(10_000))
+  const figures: Array<Figure> = [info("without a stall: longest wait", Math.max(...usual), "ms")]
   for (let round = 1; round <= 3; round++) {
     await sleep(3000)
     const owner = await findOwner(all)

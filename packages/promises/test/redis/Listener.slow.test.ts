@@ -40,11 +40,17 @@ it.for<[unknown, string]>([
   [{ port: 0, host: "" }, "redis.host must be"],
   [{ port: 0, host: "0.0.0.0" }, "without TLS"],
   [{ port: 0, maxMemory: "plenty" }, "redis.maxMemory must be"],
+  [{ port: 0, containerMemory: 512 }, "at least 64MiB"],
   [{ port: 0, policy: "lfu" }, "redis.policy must be"]
 ])("redis: %j is refused", async ([redis, text]) => {
   for (const place of [{ memory: true }, { dataDir: makeDirectory() }]) {
     assert.include((await rejection("InvalidRequest", open({ ...place, redis } as OpenOptions))).message, text)
   }
+})
+
+it("containerMemory takes the place of the cgroup's limit", async () => {
+  const kv = await openForTest({ memory: true, logLevel: "none", redis: { port: 0, containerMemory: "512MiB" } })
+  assert.strictEqual((await exchange(kv, "CONFIG GET maxmemory")).at(-1), String(78 * MiB))
 })
 
 it("keys beyond the store's limits outlast a restart, and show in the status and the metrics", async () => {

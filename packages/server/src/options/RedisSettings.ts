@@ -7,6 +7,10 @@ const policies = ["noeviction", "volatile-lru", "allkeys-lru"] as const
 const eventLetters = /^[AKEg$lshzxetd]*$/
 const eventsExpected = "letters of notify-keyspace-events without m and n, such as Ex or KEA"
 
+/** A smaller number probably lacks its unit, since platforms count this limit in MiB. */
+const leastContainerBytes = 64 * 1024 * 1024
+const containerExpected = "a size of at least 64MiB, such as 512MiB"
+
 export const redisSettings = {
   maxMemory: Setting.define({
     value: Schema.UndefinedOr(Schema.Int.check(Schema.isGreaterThanOrEqualTo(1))),
@@ -22,6 +26,16 @@ export const redisSettings = {
     text: SettingText.oneOf(...policies),
     name: "redisPolicy",
     flag: "With --redis: which keys are evicted at that limit (default: noeviction)"
+  }),
+  containerMemory: Setting.define({
+    value: Schema.UndefinedOr(
+      Schema.Int.check(Schema.isGreaterThanOrEqualTo(leastContainerBytes, { expected: containerExpected }))
+    ),
+    default: undefined,
+    text: SettingText.restricted(SettingText.bytes, containerExpected, (value) => value >= leastContainerBytes),
+    convert: (input) => typeof input === "string" ? SettingText.bytes.parse(input) ?? input : input,
+    name: "redisContainerMemory",
+    flag: "With --redis: the container's memory limit, if the platform hides it (default: that of the cgroup)"
   }),
   outageTimeout: Setting.duration({
     minimum: "1 second",

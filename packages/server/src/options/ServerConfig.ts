@@ -38,6 +38,8 @@ export interface RedisOptions {
   readonly maxMemory?: number | string | undefined
   /** Which keys are evicted at that limit. Default: `noeviction`, with which commands that add data fail. */
   readonly policy?: "noeviction" | "volatile-lru" | "allkeys-lru" | undefined
+  /** The container's memory limit, in bytes or as "1GiB", if the platform hides it. Default: that of the cgroup. */
+  readonly containerMemory?: number | string | undefined
   /** How long commands wait without a quorum. Their connection is then closed without a reply. Default: 30 seconds. */
   readonly outageTimeout?: DurationInput | undefined
   /** The CPU time that a script may take without deleting anything, and a twelfth of its total. Default: 5 seconds. */

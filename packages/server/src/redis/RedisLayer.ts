@@ -39,7 +39,7 @@ export const withRedis = <Services>(
     const plan = yield* planRedis(options)
     if (plan === null) return yield* Layer.build(node)
     const { maxMemory, policy } = plan
-    const container = findContainerMemory()
+    const container = findContainerMemory(plan.containerMemory)
     const budget = budgetFor(container.limitBytes)
     const { insecureHttp, insecureRedis = false, rateLimit, settings, tls, trustLoopback } = options
     const pieceBytes = Math.min(largestPieceBytes, settings?.limits?.valueBytes ?? defaultLimits.valueBytes)

@@ -1,4 +1,4 @@
-/** The part of `npm run mixed` for an older build of level 1: its rollback, and the finish of level 2 (I140). */
+/** The part of `npm run mixed` for an older build with a level: its rollback, and the finish (I140). */
 import { until, Violation } from "@distkv/harness"
 import { setTimeout as sleep } from "node:timers/promises"
 
@@ -10,6 +10,8 @@ export interface Upgrade {
 }
 
 export interface MixedCluster {
+  /** The version of the older build, if that is a release with a level. */
+  readonly oldRelease: string | undefined
   /** What n1 says. */
   readonly readUpgrade: () => Promise<Upgrade | undefined>
   /** Stops all nodes, and starts them with this build. */
@@ -25,16 +27,19 @@ export const expectText = (what: string, text: string, expected: string): void =
   console.log(`${what}: ${text.trim().split("\n").findLast((line) => line.includes(expected))}`)
 }
 
-const awaitWindow = ({ readUpgrade }: MixedCluster): Promise<number> =>
-  until("the 24 hours of level 2 begin", 10_000, async () => {
+const awaitWindow = ({ oldRelease, readUpgrade }: MixedCluster): Promise<number> =>
+  until("the 24 hours begin", 10_000, async () => {
     const upgrade = await readUpgrade()
-    return upgrade?.rollbackTo === "0.5.0" ? upgrade.finishesAt ?? undefined : undefined
+    return upgrade?.rollbackTo === oldRelease ? upgrade.finishesAt ?? undefined : undefined
   }, 100)
 
 /** All nodes run the new build when it begins. */
 export const checkWindow = async (cluster: MixedCluster): Promise<void> => {
   const first = await awaitWindow(cluster)
-  expectText("the old command line", cluster.finish("old"), "the upgrade is finished")
+  // The command of 0.5.0 finishes only its own level. Later ones finish that of the node.
+  if (cluster.oldRelease === "0.5.0") {
+    expectText("the old command line", cluster.finish("old"), "the upgrade is finished")
+  }
   await cluster.recreate("new")
   if (await awaitWindow(cluster) !== first) throw new Violation("a restart has begun the 24 hours anew")
   // No new node sees this rollback, so the old leader itself must drop the note.
@@ -45,5 +50,5 @@ export const checkWindow = async (cluster: MixedCluster): Promise<void> => {
   if (await awaitWindow(cluster) <= first) throw new Violation("the 24 hours went on through a rollback")
   expectText("the new command line", cluster.finish("new"), "the upgrade is finished")
   if (await cluster.readUpgrade() !== undefined) throw new Violation("the finished upgrade is still pending")
-  expectText("an old node that joins", await cluster.joinWithOld(), "it does not support level 2")
+  expectText("an old node that joins", await cluster.joinWithOld(), "it does not support level 3")
 }

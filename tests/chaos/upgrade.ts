@@ -70,7 +70,7 @@ interface ClusterJson {
 
 const revision = readRevision()
 const programs: Readonly<Record<Build, string>> = { new: programFile, old: checkOut(revision).program }
-const isFromLevelOne = findCommit(revision) === findCommit("0.5.0")
+const oldRelease = ["0.5.0", "0.6.0"].find((release) => findCommit(revision) === findCommit(release))
 const home = mkdtempSync(join(tmpdir(), "distkv-mixed-"))
 const names = ["n1", "n2", "n3"]
 const nodes = new Map<string, Node>()
@@ -247,6 +247,7 @@ const checkNewFeatures = async (): Promise<void> => {
 }
 
 const cluster: MixedCluster = {
+  oldRelease,
   readUpgrade: async () => (await readCluster("n1")).upgrade,
   recreate: async (build) => {
     await Promise.all(names.map(stop))
@@ -275,14 +276,14 @@ const tryDowngrade = async (): Promise<void> => {
   await sleep(3000)
   const result = isAlive(child) ? "keeps running" : `ends with ${child.exitCode ?? child.signalCode}`
   console.log(`the older build on upgraded data ${result}`)
-  if (isFromLevelOne) expectText("its log", readFileSync(log, "utf8").slice(before), "does not support (level 2)")
+  if (oldRelease) expectText("its log", readFileSync(log, "utf8").slice(before), "does not support (level 3)")
 }
 
 try {
   bundleProgram()
   await startOldCluster()
   await upgrade()
-  if (isFromLevelOne) await checkWindow(cluster)
+  if (oldRelease) await checkWindow(cluster)
   for (const name of names) await audit(name)
   await checkNewFeatures()
   for (const name of names) await stop(name)

@@ -16,19 +16,19 @@ const startAnew = (world: BucketWorld): void => {
   world.awaitServing()
 }
 
-it("a start from the bucket neither finishes an upgrade, nor undoes its finish", () => {
+it.each([1, 2])("a start from the bucket neither finishes an upgrade from level %i, nor undoes its finish", (level) => {
   const world = new BucketWorld({ expect: 1 })
   const { replicas } = world
-  setLevel(replicas, 1)
+  setLevel(replicas, level)
   world.add()
   replicas.awaitWhole()
-  setLevel(replicas, 2)
+  setLevel(replicas, 3)
   replicas.run(2 * T)
   const { upgrade } = replicas.status(leaderOf(world))!
   assert.isNumber(upgrade?.finishesAt)
   startAnew(world)
-  assert.deepStrictEqual([readLevel(world), replicas.status(leaderOf(world))!.upgrade], [1, upgrade])
+  assert.deepStrictEqual([readLevel(world), replicas.status(leaderOf(world))!.upgrade], [level, upgrade])
   replicas.node(leaderOf(world)).fork(finishUpgrade)
   startAnew(world)
-  assert.strictEqual(readLevel(world), 2)
+  assert.strictEqual(readLevel(world), 3)
 })

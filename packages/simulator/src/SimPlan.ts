@@ -200,10 +200,10 @@ export const drawPlan = (seed: number, overrides: PlanOverrides = {}): SimPlan =
   }
 }
 
-/** The options of a `SimCluster` for the version that the nodes run at first. Before an upgrade, it has level 1. */
-export const firstVersionOf = ({ classes, features }: SimPlan): { readonly features: number } => ({
+/** The options of a `SimCluster` for the nodes' first version. Before an upgrade, its level is 1 or 2. */
+export const firstVersionOf = ({ classes, features, seed }: SimPlan): { readonly features: number } => ({
   features,
-  ...(classes.has("upgrade") && atLevel(1))
+  ...(classes.has("upgrade") && atLevel(features === ownFeatures && seed % 4 < 2 ? 2 : 1))
 })
 
 /** The features of version 0.2.0. */

@@ -1,11 +1,11 @@
-/** I140: random runs that upgrade members of level 1 and roll them back. `DISTKV_SEEDS` is the number of seeds. */
+/** I140: random runs that upgrade older members and roll them back. `DISTKV_SEEDS` is the number of seeds. */
 import { drawPlan, simulatePlan } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { ownFeatures } from "../../src/domain/Features.ts"
 
 const seeds = Number(process.env["DISTKV_SEEDS"] ?? (process.env["DISTKV_TESTS"] === "full" ? 50 : 3))
 
-it("the level rises only when no member of level 1 is left", () => {
+it("the level rises only when no older member is left", () => {
   const happened = new Set<string>()
   for (let seed = 2; seed < 2 + seeds; seed++) {
     const plan = drawPlan(seed, { nodes: 3, faultMs: 6000 })

@@ -28,11 +28,15 @@ const startAt = (level: number, nodes = 3): SimCluster => {
 
 const upgradeAll = (cluster: SimCluster): void => {
   cluster.network.announced = ownFeatures
-  setLevel(cluster, 2)
+  setLevel(cluster, 3)
   cluster.run(1000)
 }
 
 const findFollower = (cluster: SimCluster): string => cluster.ids.find((id) => id !== cluster.leader())!
+
+const releases = ["0.4.0", "0.5.0", "0.6.0"]
+
+const olderMembers = [["leader", 1], ["follower", 1], ["leader", 2], ["follower", 2]] as const
 
 const hour = 3_600_000
 
@@ -45,18 +49,18 @@ const restartAfter = (cluster: SimCluster, hours: number): void => {
 }
 
 describe("a new cluster", () => {
-  it.each(["founded", "joined"] as const)("that is %s has level 2 at once", (begin) => {
+  it.each(["founded", "joined"] as const)("that is %s has level 3 at once", (begin) => {
     const cluster = SimCluster.make({ begin })
     cluster.start()
-    assert.deepStrictEqual(readLevels(cluster), [2, 2, 2])
+    assert.deepStrictEqual(readLevels(cluster), [3, 3, 3])
     assert.isUndefined(readUpgrade(cluster))
   })
 
-  it.each([[2, []], [1, ["r1"]], [1, ["r3"]]])(
-    "of replicas has level %i if those of level 1 are %j",
+  it.each([[3, []], [2, ["r2"]], [1, ["r1"]], [1, ["r3"]]])(
+    "of replicas has level %i if that is the level of %j",
     (level, older) => {
       const replicas = new ReplicaWorld()
-      setLevel(replicas, 1, older)
+      setLevel(replicas, level, older)
       replicas.add(3)
       replicas.awaitWhole()
       assert.strictEqual(levelOf(replicas.leader!.membership), level)
@@ -65,18 +69,21 @@ describe("a new cluster", () => {
 })
 
 describe("an upgraded cluster", () => {
-  it.each([[1, 1], [1, 3], [0, 3]])("of level %i with %i nodes gets level 2 after 24 hours", (level, nodes) => {
-    const cluster = startAt(level, nodes)
-    restartAfter(cluster, 48)
-    upgradeAll(cluster)
-    const upgrade = readUpgrade(cluster)
-    assert.strictEqual(upgrade?.rollbackTo, level === 0 ? "0.4.0" : "0.5.0")
-    assert.isNumber(upgrade?.finishesAt)
-    restartAfter(cluster, 23.9)
-    assert.deepStrictEqual([cluster.call("n1", readLevel), readUpgrade(cluster)], [level, upgrade])
-    restartAfter(cluster, 0.1)
-    assert.deepStrictEqual([cluster.call("n1", readLevel), readUpgrade(cluster)], [2, undefined])
-  })
+  it.each([[2, 1], [2, 3], [1, 1], [1, 3], [0, 3]])(
+    "of level %i with %i nodes rises after 24 hours",
+    (level, nodes) => {
+      const cluster = startAt(level, nodes)
+      restartAfter(cluster, 48)
+      upgradeAll(cluster)
+      const upgrade = readUpgrade(cluster)
+      assert.strictEqual(upgrade?.rollbackTo, releases[level])
+      assert.isNumber(upgrade?.finishesAt)
+      restartAfter(cluster, 23.9)
+      assert.deepStrictEqual([cluster.call("n1", readLevel), readUpgrade(cluster)], [level, upgrade])
+      restartAfter(cluster, 0.1)
+      assert.deepStrictEqual([cluster.call("n1", readLevel), readUpgrade(cluster)], [3, undefined])
+    }
+  )
 
   it("shows its callers no lease for that time", () => {
     const cluster = startAt(1)
@@ -85,20 +92,42 @@ describe("an upgraded cluster", () => {
     assert.deepStrictEqual([leases, store?.leases], [[], 0])
   })
 
-  it.each(["leader", "follower"])("begins its 24 hours anew after a %s of level 1 has returned", (role) => {
-    const cluster = startAt(1)
+  it.each(olderMembers)("begins its 24 hours anew after a %s of level %i has returned", (role, level) => {
+    const cluster = startAt(level)
     upgradeAll(cluster)
     restartAfter(cluster, 23)
     const older = role === "leader" ? cluster.leader()! : findFollower(cluster)
-    setLevel(cluster, 1, [older])
+    setLevel(cluster, level, [older])
     cluster.run(1000)
     const newer = cluster.ids.find((id) => id !== older)
-    assert.deepStrictEqual(readUpgrade(cluster, newer), { rollbackTo: "0.5.0", finishesAt: null })
+    assert.deepStrictEqual(readUpgrade(cluster, newer), { rollbackTo: releases[level]!, finishesAt: null })
+    upgradeAll(cluster)
+    restartAfter(cluster, 23)
+    assert.deepStrictEqual(readLevels(cluster), [level, level, level])
+    restartAfter(cluster, 1)
+    assert.deepStrictEqual(readLevels(cluster), [3, 3, 3])
+  })
+
+  it("of level 1 rises only to level 2 while a member of 0.6.0 is left", () => {
+    const cluster = startAt(1)
+    setLevel(cluster, 3)
+    setLevel(cluster, 2, ["n3"])
+    cluster.run(1000)
+    restartAfter(cluster, 48)
+    assert.deepStrictEqual(readLevels(cluster), [2, 2, 2])
+    assert.deepStrictEqual(readUpgrade(cluster), { rollbackTo: "0.6.0", finishesAt: null })
+  })
+
+  it("does not count the time in which it ran 0.6.0 towards level 3", () => {
+    const cluster = startAt(1)
+    setLevel(cluster, 2)
+    cluster.run(1000)
+    restartAfter(cluster, 23)
     upgradeAll(cluster)
     restartAfter(cluster, 23)
     assert.deepStrictEqual(readLevels(cluster), [1, 1, 1])
     restartAfter(cluster, 1)
-    assert.deepStrictEqual(readLevels(cluster), [2, 2, 2])
+    assert.deepStrictEqual(readLevels(cluster), [3, 3, 3])
   })
 
   it("waits for a member that is away when the 24 hours end", () => {
@@ -111,7 +140,7 @@ describe("an upgraded cluster", () => {
     assert.include(cluster.call("n1", Effect.flip(finishUpgrade)).message, "n3 cannot be reached")
     assert.strictEqual(cluster.call("n1", readLevel), 1)
     cluster.restart("n3")
-    assert.deepStrictEqual(readLevels(cluster), [2, 2, 2])
+    assert.deepStrictEqual(readLevels(cluster), [3, 3, 3])
   })
 
   it("keeps its way back to 0.5.0 when a call finishes level 1", () => {
@@ -124,7 +153,7 @@ describe("an upgraded cluster", () => {
   })
 })
 
-describe("in a cluster of level 2, a node of level 1", () => {
+describe.each([1, 2])("in a cluster of level 3, a node of level %i", (level) => {
   const expectStop = (cluster: SimCluster, id: string, message: string): void => {
     const node = cluster.node(id)
     cluster.until(`the stop of ${id}`, () => node.condition === "stopped")
@@ -133,29 +162,29 @@ describe("in a cluster of level 2, a node of level 1", () => {
 
   const makeOlder = (cluster: SimCluster, id: string): void => {
     cluster.node(id).onEnd = () => {}
-    setLevel(cluster, 1, [id])
+    setLevel(cluster, level, [id])
   }
 
   it("does not start", () => {
-    const cluster = startAt(2, 1)
+    const cluster = startAt(3, 1)
     cluster.close("n1")
     makeOlder(cluster, "n1")
     cluster.restart("n1")
-    expectStop(cluster, "n1", "does not support (level 2)")
+    expectStop(cluster, "n1", "does not support (level 3)")
   })
 
   it("is not admitted", () => {
-    const cluster = startAt(2)
+    const cluster = startAt(3)
     cluster.addNode("n4", "await").start()
     makeOlder(cluster, "n4")
     cluster.run(100)
     const join = DistKv.use((kv) => Effect.flip(kv.join(cluster.node("n2").address)))
-    assert.include(cluster.call("n4", join).message, "it does not support level 2")
+    assert.include(cluster.call("n4", join).message, "it does not support level 3")
     assert.isFalse(cluster.isMember("n4"))
   })
 
   it("gets no vote", () => {
-    const cluster = startAt(2)
+    const cluster = startAt(3)
     const [leader, older] = [cluster.leader()!, findFollower(cluster)]
     cluster.call(leader, DistKv.use((kv) => kv.members.demote(older)))
     cluster.converge()
@@ -169,37 +198,37 @@ describe("in a cluster of level 2, a node of level 1", () => {
   })
 
   it("stops even if it holds the membership already, as after a snapshot", () => {
-    const cluster = startAt(2)
+    const cluster = startAt(3)
     cluster.converge()
     const older = findFollower(cluster)
     makeOlder(cluster, older)
-    expectStop(cluster, older, "does not support (level 2)")
+    expectStop(cluster, older, "does not support (level 3)")
   })
 })
 
 describe("the finish", () => {
-  it.each([0, 1])("raises a cluster of level %i to 2, also through a follower", (level) => {
+  it.each([0, 1, 2])("raises a cluster of level %i to 3, also through a follower", (level) => {
     const cluster = startAt(level)
     upgradeAll(cluster)
     assert.deepStrictEqual(readLevels(cluster), [level, level, level])
-    assert.strictEqual(cluster.call(findFollower(cluster), Effect.andThen(finishUpgrade, readLevel)), 2)
-    assert.deepStrictEqual(readLevels(cluster), [2, 2, 2])
+    assert.strictEqual(cluster.call(findFollower(cluster), Effect.andThen(finishUpgrade, readLevel)), 3)
+    assert.deepStrictEqual(readLevels(cluster), [3, 3, 3])
     assert.isUndefined(readUpgrade(cluster))
   })
 
-  it.each(["leader", "follower"])("names a %s of level 1, and changes nothing", (role) => {
-    const cluster = startAt(1)
+  it.each(olderMembers)("names a %s of level %i, and changes nothing", (role, level) => {
+    const cluster = startAt(level)
     upgradeAll(cluster)
     const older = role === "leader" ? cluster.leader()! : findFollower(cluster)
-    setLevel(cluster, 1, [older])
+    setLevel(cluster, level, [older])
     cluster.network.filter = ({ message, to }) => {
-      assert.isFalse(to === older && message._tag === "AdminRequest", "0.5.0 would close the connection")
+      assert.isFalse(level === 1 && to === older && message._tag === "AdminRequest", "0.5.0 would close the connection")
       return "deliver"
     }
     for (const id of cluster.ids.filter((one) => one !== older)) {
       assert.match(cluster.call(id, Effect.flip(finishUpgrade)).message, new RegExp(`${older} .*upgrade`))
     }
-    assert.deepStrictEqual(readLevels(cluster), [1, 1, 1])
+    assert.deepStrictEqual(readLevels(cluster), [level, level, level])
   })
 
   it("needs the leader if the transport tells no levels, and relies on the followers' reports", () => {
@@ -211,13 +240,13 @@ describe("the finish", () => {
     }
     cluster.start()
     const [leader, follower] = [cluster.leader()!, findFollower(cluster)]
-    setLevel(cluster, 2, cluster.ids.filter((id) => id !== follower))
+    setLevel(cluster, 3, cluster.ids.filter((id) => id !== follower))
     cluster.run(1000)
     assert.include(cluster.call(leader, Effect.flip(finishUpgrade)).message, `${follower} must be upgraded`)
     upgradeAll(cluster)
     assert.include(cluster.call(follower, Effect.flip(finishUpgrade)).message, "send the request to that node")
     cluster.call(leader, finishUpgrade)
-    assert.deepStrictEqual(readLevels(cluster), [2, 2, 2])
+    assert.deepStrictEqual(readLevels(cluster), [3, 3, 3])
   })
 
   it("does not count as long as its entry is not committed", () => {

@@ -90,10 +90,20 @@ export const TxnJson = Schema.Struct({
   grant: Schema.optionalKey(Schema.Struct({ id: LeaseInput, ttl: TtlInput }))
 })
 
-/** Only our own workers send a claim, so the description of the API leaves it out. */
-const ClaimingTxnJson = Schema.Struct({ ...TxnJson.fields, claim: Schema.optionalKey(JobClaim) })
+const UnchangedJson = Schema.Struct({
+  unchanged: Schema.Struct({ from: Schema.String, to: text }),
+  revision: Position,
+  count: Schema.Int
+})
 
-const decode = Schema.decodeUnknownResult(ClaimingTxnJson, { onExcessProperty: "error" })
+/** Only our own recipes send a claim or the guard for an unchanged range, so the description of the API omits them. */
+const WholeTxnJson = Schema.Struct({
+  ...TxnJson.fields,
+  if: Schema.optionalKey(Schema.Array(Schema.Union([...GuardJson.members, UnchangedJson]))),
+  claim: Schema.optionalKey(JobClaim)
+})
+
+const decode = Schema.decodeUnknownResult(WholeTxnJson, { onExcessProperty: "error" })
 
 /**
  * The first flaw and its place. A guard or an operation has a flaw for each kind that it is not, so the deepest place
@@ -123,7 +133,10 @@ const decodeTxn = (json: unknown): Result.Result<Txn, InvalidRequest> => {
   const plain = decodePlainTxn(json)
   return plain !== null
     ? Result.succeed(plain)
-    : Result.mapError(decode(json), ({ message }) => refuse(flawIn(message)))
+    : Result.mapBoth(decode(json), {
+      onSuccess: (txn) => txn as Txn,
+      onFailure: ({ message }) => refuse(flawIn(message))
+    })
 }
 
 /** Decodes a transaction. An error names the first flaw and its place. */

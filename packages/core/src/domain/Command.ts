@@ -2,6 +2,7 @@
 import { Schema } from "effect"
 import { JobClaim } from "./calls/JobClaim.ts"
 import { Forks, NestedSteps } from "./calls/NestedTxn.ts"
+import { UnchangedGuard } from "./calls/UnchangedRange.ts"
 import { Entry, Key } from "./Entry.ts"
 import { NodeId } from "./Identity.ts"
 import { KeyRange, maxDeleteRange } from "./KeyRange.ts"
@@ -91,7 +92,7 @@ export const Command = Schema.TaggedUnion({
     )
   },
   GuardedTxn: {
-    guards: Schema.Array(TxnGuard).check(Schema.isMaxLength(maxTxnOperations)),
+    guards: Schema.Array(Schema.Union([TxnGuard, UnchangedGuard])).check(Schema.isMaxLength(maxTxnOperations)),
     whenHeld: Schema.Array(TxnOperation).check(Schema.isMaxLength(maxTxnOperations)),
     otherwise: Schema.Array(TxnOperation).check(Schema.isMaxLength(maxTxnOperations)),
     grant: Schema.optionalKey(Grant),

@@ -3,9 +3,18 @@ import { InvalidRequest } from "../DistKvError.ts"
 import { findUnknownName } from "../domain/calls/Capture.ts"
 import { findClaim } from "../domain/calls/JobClaim.ts"
 import { isError } from "../domain/calls/Realms.ts"
+import { countGuardedEntries, findUnchangedRange, type UnchangedGuard } from "../domain/calls/UnchangedRange.ts"
 import { type CommandOf, type Grant, maxTxnOperations } from "../domain/Command.ts"
+import { isBound } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
-import { Comparison, conflictIn, GuardedNumber, type TxnGuard, type TxnOperation } from "../domain/Txn.ts"
+import {
+  Comparison,
+  conflictIn,
+  GuardedNumber,
+  maxTxnEntries,
+  type TxnGuard,
+  type TxnOperation
+} from "../domain/Txn.ts"
 import type { Guard, Op, Txn, TxnIncrementOptions, TxnListOptions } from "../Txn.ts"
 import { attachNames, checkSetAttachment, isAttaching } from "./AttachChecks.ts"
 import { type Checked, checkFlag, checkRevision, invalid, isObject, keyOf } from "./Checks.ts"
@@ -43,6 +52,8 @@ const optionNames: Readonly<Record<string, ReadonlySet<string>>> = {
 const operationNames = new Set(Object.keys(optionNames))
 const guardNames = new Set(["key", "target", "op", "operand"])
 const rangeNames = new Set(ranges)
+const unchangedNames = new Set(["unchanged", "revision", "count"])
+const boundNames = new Set(["from", "to"])
 const txnNames = new Set(["if", "then", "else", "grant", "claim"])
 
 /** Refuses anything but an object with only these fields. */
@@ -82,6 +93,19 @@ export const checkGuard = (guard: Guard): Checked<TxnGuard> => {
   const operand = checkRevision("the operand of a guard", guard.operand, 0)
   if (operand instanceof InvalidRequest) return operand
   return operand === null ? invalid("a guard needs an operand") : { _tag: "Number", key, target, comparison, operand }
+}
+
+const checkAnyGuard = (given: Guard): Checked<TxnGuard | UnchangedGuard> => {
+  const guard = isObject(given) ? findUnchangedRange(given) : undefined
+  if (guard === undefined) return checkGuard(given)
+  const flaw = checkFields("a guard", guard, unchangedNames) ?? checkFields("unchanged", guard.unchanged, boundNames)
+  if (flaw !== null) return flaw
+  const { count, revision, unchanged: { from, to } } = guard
+  const bounds = to === undefined ? [from] : [from, to]
+  return bounds.every((bound) => typeof bound === "string" && isBound(bound)) &&
+      [revision, count].every((number) => Number.isSafeInteger(number) && number >= 0)
+    ? { _tag: "Unchanged", range: { _tag: "Between", from, to: to ?? null }, revision: revision as Revision, count }
+    : invalid("a guard for an unchanged range needs its bounds, a revision and a count")
 }
 
 export const checkOperation = (maxValueBytes: number) => (op: Op): Checked<TxnOperation> => {
@@ -186,8 +210,9 @@ const checkGrant = (given: NonNullable<Txn["grant"]>, whenHeld: ReadonlyArray<Tx
 export const txnCommand = (txn: Txn, maxValueBytes: number): Checked<CommandOf<"GuardedTxn">> => {
   const flaw = checkFields("a txn", txn, txnNames)
   if (flaw !== null) return flaw
-  const guards = checkEach("if", txn.if, checkGuard)
+  const guards = checkEach("if", txn.if, checkAnyGuard)
   if (guards instanceof InvalidRequest) return guards
+  if (countGuardedEntries(guards) > maxTxnEntries) return invalid(`the guards cover more than ${maxTxnEntries} entries`)
   const whenHeld = checkEach("then", txn.then, checkOperation(maxValueBytes))
   if (whenHeld instanceof InvalidRequest) return whenHeld
   const otherwise = checkEach("else", txn.else, checkOperation(maxValueBytes))

@@ -26,7 +26,7 @@ import { pendingWrite, type WriteSettlement } from "../raft/writes/PendingWrite.
 import type { Checked } from "../requests/Checks.ts"
 import { demandOf, type ReadDemand } from "../requests/Requests.ts"
 import type { Place } from "../requests/SessionChecks.ts"
-import { encodeCommand, missingFeature } from "../store/Commands.ts"
+import { encodeCommand, flawOfLevel, missingFeature } from "../store/Commands.ts"
 import { Durations } from "./Durations.ts"
 import { awaitFeature } from "./FeatureWait.ts"
 import { type CallCounters } from "./NodeStatus.ts"
@@ -129,6 +129,8 @@ export class Calls {
     if (place instanceof InvalidRequest) return done(Exit.fail(place))
     const feature = missingFeature(command, this.node.state.membership)
     if (feature !== null) return done(Exit.fail(unsupportedYet(feature)))
+    const flaw = flawOfLevel(command, this.node.state.membership)
+    if (flaw !== null) return done(Exit.fail(new InvalidRequest({ message: flaw })))
     const record = encodeCommand(command, place?.session, place?.sequence)
     if (record.length > maxCommandBytes) {
       const message = `the command is larger than ${maxCommandBytes} bytes; send fewer or smaller values`

@@ -17,7 +17,7 @@ import {
   sessionAt,
   unacknowledgedAt
 } from "../domain/LogEntry.ts"
-import { hasFeature, type Membership } from "../domain/Membership.ts"
+import { hasFeature, levelOf, type Membership } from "../domain/Membership.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import { ByteReader } from "../formats/ByteReader.ts"
 import { readRecord, sequenceOf, stamp, unacknowledgedOf } from "../formats/RecordCodec.ts"
@@ -153,6 +153,10 @@ export const missingFeature = (command: Command, membership: Membership): Featur
   const other = definition.otherFeatureOf?.(command) ?? null
   return other === null || hasFeature(membership, other) ? null : other
 }
+
+/** Why the level of the membership is too low for the command; null if it is not. */
+export const flawOfLevel = (command: Command, membership: Membership): string | null =>
+  definitionOf(command).flawAtLevel?.(command, levelOf(membership)) ?? null
 
 /** Encodes and stamps; for tests and tools, since a node does the two at different times. */
 export const entryOf = (fields: LogEntryFields): LogEntry =>

@@ -146,13 +146,21 @@ const listed = (
   return `[${page.join()}] more ${page.length < keys.length}${count ? ` of ${keys.length}` : ""}`
 }
 
-const holds = (guard: NestedGuard, entries: StoredEntries, leaseOf: (key: string) => number): boolean => {
+const holds = (
+  guard: NestedGuard | CommandOf<"GuardedTxn">["guards"][number],
+  entries: StoredEntries,
+  leaseOf: (key: string) => number
+): boolean => {
   if (guard._tag === "Every") {
     const within = [...entries.keys()].filter((key) => isIn(guard.range, key))
     // The empty key is always absent.
     return (within.length > 0 ? within : [""]).every((key) =>
       holds({ ...guard.test, key: key as Key }, entries, leaseOf)
     )
+  }
+  if (guard._tag === "Unchanged") {
+    const within = [...entries].filter(([key]) => isIn(guard.range, key))
+    return within.length === guard.count && within.every(([, { modRevision }]) => modRevision <= guard.revision)
   }
   if (guard._tag === "Empty") return [...entries.keys()].every((key) => !isIn(guard.range, key))
   const entry = entries.get(guard.key)

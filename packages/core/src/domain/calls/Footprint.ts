@@ -3,6 +3,7 @@ import type { Command, KeyRange } from "../Command.ts"
 import { type KeyInterval, keysWith } from "../KeyInterval.ts"
 import type { TxnOperation } from "../Txn.ts"
 import type { NestedGuard } from "./NestedTxn.ts"
+import type { UnchangedGuard } from "./UnchangedRange.ts"
 
 /** Two writes overlap if they have a key in common, unless both only read it. */
 export interface Footprint {
@@ -21,7 +22,7 @@ const toInterval = (range: KeyRange): KeyInterval =>
 
 /** Lists are left out: each contender for a lock lists its queue, and they need not wait for each other. */
 const findTxnFootprint = (
-  guards: ReadonlyArray<NestedGuard>,
+  guards: ReadonlyArray<NestedGuard | UnchangedGuard>,
   operations: ReadonlyArray<TxnOperation>
 ): Footprint | undefined => {
   const changed: Array<string> = []

@@ -18,7 +18,7 @@ import { type Envelope, maxCallMs, type PeerMessageOf } from "../../domain/PeerM
 import { isMemberSession, type SessionId } from "../../domain/Position.ts"
 import { sessionOf, unstamped } from "../../formats/RecordCodec.ts"
 import { kindOf, putSession } from "../../formats/RecordHeader.ts"
-import { encodeCommand, forwardedCommand, missingFeature } from "../../store/Commands.ts"
+import { encodeCommand, flawOfLevel, forwardedCommand, missingFeature } from "../../store/Commands.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { mayListen } from "../roles/PeerRules.ts"
 import { type PendingWrite, pendingWrite } from "./PendingWrite.ts"
@@ -272,6 +272,8 @@ const flawOfForwarded = (
   if (feature !== null) {
     return new InvalidRequest({ message: `not every member of the cluster supports this call yet (${feature})` })
   }
+  const flaw = flawOfLevel(command, node.membership)
+  if (flaw !== null) return new InvalidRequest({ message: flaw })
   const session = sessionOf(record)
   const isOpening = command._tag === "OpenSession" && session === 0
   if (hops > 1 || command._tag === "Seal" || (session === 0 && !isOpening)) return null

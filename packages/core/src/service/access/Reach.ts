@@ -1,13 +1,14 @@
 /** The keys that rights reach. A range must lie within one prefix: nothing is ever filtered. */
 import { InvalidRequest } from "../../DistKvError.ts"
 import { findClaim, type JobClaim } from "../../domain/calls/JobClaim.ts"
+import { findUnchangedRange } from "../../domain/calls/UnchangedRange.ts"
 import { compareKeys } from "../../domain/Entry.ts"
 import { keysWith } from "../../domain/KeyInterval.ts"
 import { type AccessRole, hasRole, type Rights } from "../../domain/Rights.ts"
 import { ticketsPrefix } from "../../recipes/Tickets.ts"
 import { answered } from "../../requests/Answers.ts"
 import { invalid } from "../../requests/Checks.ts"
-import type { Op, Txn } from "../../Txn.ts"
+import type { Guard, Op, Txn } from "../../Txn.ts"
 
 /** Keys as calls name them. Without any field, it stands for all keys. */
 export interface Selection {
@@ -70,6 +71,12 @@ const denyOperation = (rights: Rights, op: Op): Denial => {
   return invalid("an operation must be one of: get, list, set, delete, deleteRange")
 }
 
+const denyGuard = (rights: Rights, guard: Guard): Denial => {
+  const listed = findUnchangedRange(guard)
+  if (listed !== undefined) return denyRange(rights, listed.unchanged)
+  return "empty" in guard ? denyRange(rights, guard.empty) : denyKey(rights, guard.key)
+}
+
 const denyClaim = (rights: Rights, claim: JobClaim | undefined): Denial =>
   claim === undefined ? null : denyRole(rights, "write") ?? denyRange(rights, { prefix: `${claim.queue}/` })
 
@@ -77,5 +84,5 @@ export const operationsOf = (txn: Txn): ReadonlyArray<Op> => [...txn.then ?? [],
 
 /** Guards count as reads, and both branches count, whichever is taken. */
 export const denyTxn = (rights: Rights, txn: Txn): Denial =>
-  denyAny(txn.if ?? [], (guard) => "empty" in guard ? denyRange(rights, guard.empty) : denyKey(rights, guard.key)) ??
+  denyAny(txn.if ?? [], (guard) => denyGuard(rights, guard)) ??
     denyAny(operationsOf(txn), (op) => denyOperation(rights, op)) ?? denyClaim(rights, findClaim(txn))

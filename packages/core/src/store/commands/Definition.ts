@@ -53,6 +53,8 @@ export interface Definition<C extends Command> {
   featureOf(command: C): Feature | null
   /** The same for a kind of command of which some need another feature too. */
   otherFeatureOf?(command: C): Feature | null
+  /** Why the command must not enter the log of a cluster of this level; null if it may. */
+  flawAtLevel?(command: C, level: number): string | null
   /**
    * The key of the entry in the outcome. A session remembers no entries, so they are looked up again for later copies.
    */

@@ -8,10 +8,18 @@
  * follow (`PastReadSizes.ts`).
  */
 import type { JobClaim } from "../../domain/calls/JobClaim.ts"
+import { countGuardedEntries, unchangedRangeLevel, unchangedRangeRefusal } from "../../domain/calls/UnchangedRange.ts"
 import { commandKind, type CommandOf, maxTxnOperations } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
-import { conflictIn, isAttachingSet, isIncrement, isTimedSet, type TxnOperation } from "../../domain/Txn.ts"
+import {
+  conflictIn,
+  isAttachingSet,
+  isIncrement,
+  isTimedSet,
+  maxTxnEntries,
+  type TxnOperation
+} from "../../domain/Txn.ts"
 import { ByteReader } from "../../formats/ByteReader.ts"
 import { kindOf, newRecord } from "../../formats/RecordHeader.ts"
 import { type Definition, ordinary } from "./Definition.ts"
@@ -20,8 +28,9 @@ import { partOfClaim, readClaim } from "./jobs/ClaimPart.ts"
 import { type Applied, deleteEvent, nextRevision, nothing, putEvent, type StoreCounters } from "./KeyValue.ts"
 import { putSizes, readSizes, sizesBytes } from "./PastReadSizes.ts"
 import { PreparedTxn } from "./PreparedTxn.ts"
-import { partBytes, partOfGuard, partOfOperation, putPart, readGuard, readOperation } from "./TxnParts.ts"
+import { partBytes, partOfOperation, putPart, readOperation } from "./TxnParts.ts"
 import { type Executed, type FinishedTxn, runOnView, TxnRun } from "./TxnRun.ts"
+import { partOfAnyGuard, readAnyGuard } from "./UnchangedPart.ts"
 
 type GuardedTxn = CommandOf<"GuardedTxn">
 
@@ -65,7 +74,7 @@ export const guardedTxn: Definition<GuardedTxn> = {
     if (Math.max(...counts) > maxTxnOperations) {
       throw new RangeError(`more than ${maxTxnOperations} guards or operations`)
     }
-    const parts = [...guards.map(partOfGuard), ...whenHeld.map(partOfOperation), ...otherwise.map(partOfOperation)]
+    const parts = [...guards.map(partOfAnyGuard), ...whenHeld.map(partOfOperation), ...otherwise.map(partOfOperation)]
     if (claim !== undefined) parts.unshift(partOfClaim(claim))
     const otherBytes = countsBytes + (grant === undefined ? 0 : grantBytes(grant)) + addedBytes(command)
     const record = newRecord(parts.reduce((sum, part) => sum + partBytes(part), otherBytes))
@@ -86,7 +95,7 @@ export const guardedTxn: Definition<GuardedTxn> = {
       _tag: "GuardedTxn",
       ...((flags & granting) !== 0 && { grant: readGrant(reader) }),
       ...((flags & claiming) !== 0 && { claim: readClaim(reader) }),
-      guards: readAll(reader, counts[0], readGuard),
+      guards: readAll(reader, counts[0], readAnyGuard),
       whenHeld: readAll(reader, counts[1], readOperation),
       otherwise: readAll(reader, counts[2], readOperation)
     }
@@ -110,7 +119,8 @@ export const guardedTxn: Definition<GuardedTxn> = {
     return makeChanges(counters, end, changes)
   },
 
-  isForwardable: ({ otherwise, whenHeld }, maxValueBytes) =>
+  isForwardable: ({ guards, otherwise, whenHeld }, maxValueBytes) =>
+    countGuardedEntries(guards) <= maxTxnEntries &&
     [whenHeld, otherwise].every((branch) => conflictIn(branch) === null && branch.every(fits(maxValueBytes))),
 
   // A program with one of these features has all earlier ones.
@@ -128,6 +138,8 @@ export const guardedTxn: Definition<GuardedTxn> = {
       : whenHeld.some(isAttachingSet) || otherwise.some(isAttachingSet)
       ? "leases"
       : null,
+  flawAtLevel: ({ guards }, level) =>
+    level < unchangedRangeLevel && guards.some(({ _tag }) => _tag === "Unchanged") ? unchangedRangeRefusal : null,
   mayChange: ({ claim, otherwise, whenHeld }, isOne) =>
     claim !== undefined || whenHeld.some(changes(isOne)) || otherwise.some(changes(isOne)),
   needsClock: (record) => (record[flagsAt]! & (timed | counting)) !== 0,

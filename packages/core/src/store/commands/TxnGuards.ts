@@ -1,6 +1,7 @@
 /** Evaluates guards on the state before a txn, over as many turns as that takes. */
 import { compareBytes } from "../../domain/Bytes.ts"
 import type { EntryTest, NestedGuard } from "../../domain/calls/NestedTxn.ts"
+import type { UnchangedGuard } from "../../domain/calls/UnchangedRange.ts"
 import type { Entry } from "../../domain/Entry.ts"
 import type { Comparison, GuardedNumber } from "../../domain/Txn.ts"
 import type { StoredMetadata } from "../../ports/StateStore.ts"
@@ -35,7 +36,7 @@ const passes = (test: EntryTest, entry: Entry | null): boolean =>
  */
 export function* evaluateGuard(
   view: TxnView,
-  guard: NestedGuard,
+  guard: NestedGuard | UnchangedGuard,
   look: (bytes: number) => boolean = () => true
 ): Generator<void, boolean> {
   switch (guard._tag) {
@@ -51,6 +52,14 @@ export function* evaluateGuard(
       let isEmpty = true
       yield* view.entries(rangeOf(guard.range), () => isEmpty = false)
       return look(0) && isEmpty
+    }
+    case "Unchanged": {
+      let [count, holds] = [0, true]
+      yield* view.entries(
+        rangeOf(guard.range),
+        ({ modRevision }) => holds = ++count <= guard.count && modRevision <= guard.revision
+      )
+      return holds && count === guard.count
     }
     case "Every": {
       const { range, test } = guard

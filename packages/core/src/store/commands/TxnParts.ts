@@ -52,9 +52,9 @@ const byPrefix = 1
 const between = 2
 const hasFrom = 4
 const hasTo = 8
-const rangeFlags = byPrefix | between | hasFrom | hasTo
+export const rangeFlags = byPrefix | between | hasFrom | hasTo
 
-const rangeParts = (range: KeyRange): Pick<Part, "flags" | "texts"> => {
+export const rangeParts = (range: KeyRange): Pick<Part, "flags" | "texts"> => {
   switch (range._tag) {
     case "All":
       return { flags: 0, texts: [] }
@@ -68,7 +68,7 @@ const rangeParts = (range: KeyRange): Pick<Part, "flags" | "texts"> => {
   }
 }
 
-const readRange = (reader: ByteReader, flags: number): KeyRange => {
+export const readRange = (reader: ByteReader, flags: number): KeyRange => {
   switch (flags & rangeFlags) {
     case 0:
       return { _tag: "All" }
@@ -130,6 +130,8 @@ export const readGuard = (reader: ByteReader, kind: number = reader.u8()): TxnGu
 
 /** A guard of a nested txn over a range has two parts: the range, and then a guard without a key. */
 const everyGuard = 6
+/** Only a txn that is not nested has this kind (`UnchangedPart.ts`). */
+export const unchangedGuard = 7
 
 export const partsOfNestedGuard = (guard: NestedGuard): ReadonlyArray<Part> => {
   if (guard._tag !== "Every") return [partOfGuard(guard)]

@@ -1,5 +1,5 @@
 /** Converts the values of a collection to bytes and back. */
-import { Context, Effect, Exit, References, Result, Schema, Tracer } from "effect"
+import { Context, Effect, Equal, Exit, References, Result, Schema, Tracer } from "effect"
 import { InvalidRequest } from "../DistKvError.ts"
 import { isByteArray } from "../domain/calls/Realms.ts"
 import { type Checked, invalid } from "../requests/Checks.ts"
@@ -21,6 +21,8 @@ export interface Codec<A, In = A> {
   /** For `op.set`, if the codec can have the result at once more often than `encode` does. */
   readonly encodeNow?: (value: In) => Effect.Effect<Uint8Array, string>
   readonly decode: (bytes: Uint8Array) => Effect.Effect<A, string>
+  /** Compares two results of `decode`. Only a codec with a schema has it. */
+  readonly isSame?: (a: A, b: A) => boolean
 }
 
 /** How a value is stored: as JSON, as the string that it encodes to, or as the bytes that it encodes to. */
@@ -64,6 +66,8 @@ const plainCodecs: Readonly<Record<ValueFormat, Codec<unknown>>> = {
   }
 }
 
+export const jsonCodec: Codec<unknown> = plainCodecs.json
+
 /** The codec of a format, without a schema. */
 export const plainCodec = (format: ValueFormat = "json"): Checked<Codec<unknown>> =>
   Object.hasOwn(plainCodecs, format) ? plainCodecs[format] : invalid('format must be "json", "text" or "bytes"')
@@ -105,6 +109,7 @@ export const schemaCodec = <A, R>(
   }
   return {
     encode,
+    isSame: Equal.equals,
     encodeNow: (value) => {
       const exit = encodeAtOnce(value)
       // A Schema that waits dies there.

@@ -6,14 +6,15 @@ import { capture } from "../domain/calls/Capture.ts"
 import { checkOptions, refuse, schemaRule } from "../recipes/Arguments.ts"
 import { type LiveDecoder, openCopy, viewMap, viewValue } from "../recipes/live/Live.ts"
 import { capturing } from "../requests/CapturedCalls.ts"
-import { checkBound, type Checked, invalid } from "../requests/Checks.ts"
+import { checkBound, type Checked, checkFlag, invalid } from "../requests/Checks.ts"
 import { Guard, Op } from "../Txn.ts"
 import { type Codec, schemaCodec, type ValueFormat } from "./Codec.ts"
 import type { CollectionCalls } from "./CollectionCalls.ts"
 import { copyValue } from "./Copy.ts"
-import { Keyspace } from "./Keyspace.ts"
+import { Keyspace, toKeyspaceField } from "./Keyspace.ts"
 import { optionNames } from "./Options.ts"
 import { entries, list, watch } from "./Ranges.ts"
+import { UnknownFields } from "./UnknownFields.ts"
 import { update } from "./Update.ts"
 
 /**
@@ -70,12 +71,27 @@ const makeLiveParts = <A, In>(kv: Store, keys: Keyspace<A, In>): Pick<Collection
   }
 }
 
+interface Settings {
+  readonly format?: ValueFormat | undefined
+  readonly keepUnknownFields?: boolean | undefined
+}
+
 /** Makes a collection with any codec. */
-export const makeCollection = <A, In>(kv: Store, prefix: string, codec: Codec<A, In>): Checked<Collection<A, In>> => {
+export const makeCollection = <A, In>(
+  kv: Store,
+  prefix: string,
+  codec: Codec<A, In>,
+  settings?: Settings
+): Checked<Collection<A, In>> => {
   const checked = checkBound("prefix", prefix)
   if (checked === null) return invalid("a collection needs a prefix")
   if (checked instanceof InvalidRequest) return checked
-  const keys = new Keyspace(prefix, codec)
+  const keeps = checkFlag("keepUnknownFields", settings?.keepUnknownFields)
+  if (keeps instanceof InvalidRequest) return keeps
+  const isJson = (settings?.format ?? "json") === "json"
+  if (keeps && !isJson) return invalid('keepUnknownFields needs the format "json"')
+  const seeksFields = isJson && codec.isSame !== undefined && settings?.keepUnknownFields !== false
+  const keys = new Keyspace(prefix, codec, seeksFields ? new UnknownFields(kv, prefix, codec, keeps) : null)
   const getEntry: Collection<A, In>["getEntry"] = (key, options) =>
     Effect.matchEffect(kv.get(keys.toFull(key), options), {
       onSuccess: (entry) => Effect.asSome(keys.decode(entry)),
@@ -105,6 +121,7 @@ export const makeCollection = <A, In>(kv: Store, prefix: string, codec: Codec<A,
     watch: (options) => watch(kv, keys, capture(options)),
     ...makeLiveParts(kv, keys),
     ...makeTxnParts(keys),
+    ...toKeyspaceField(keys),
     decode: (entry) => keys.decode({ ...entry, value: capture(entry.value) }),
     encode: (key, value) => keys.encode(key, value)
   }
@@ -120,23 +137,24 @@ interface Stored {
 export const Collection: {
   /**
    * The keys below `prefix`, with values of a Schema. They are stored as JSON, unless `format` is `text` or `bytes`.
-   * The Schema must then encode to a string or a `Uint8Array`.
+   * The Schema must then encode to a string or a `Uint8Array`. With `keepUnknownFields`, `update` and transactions keep
+   * the stored fields that the Schema lacks. If it is not given, they drop them, and the first one logs a warning.
    */
   readonly make: <A, RD = never, RE = never, Format extends ValueFormat = "json">(
     prefix: string,
     schema: Schema.Codec<A, Stored[NoInfer<Format>], RD, RE>,
-    options?: { readonly format?: Format | undefined }
+    options?: { readonly format?: Format | undefined; readonly keepUnknownFields?: boolean | undefined }
   ) => Effect.Effect<Collection<A>, InvalidRequest, DistKv | RD | RE>
 } = {
   make: Effect.fnUntraced(function*<A, RD, RE>(
     prefix: string,
     schema: Schema.Codec<A, unknown, RD, RE>,
-    options?: { readonly format?: ValueFormat | undefined }
+    options?: Settings
   ) {
-    yield* checkOptions(options, ["format"])
+    yield* checkOptions(options, ["format", "keepUnknownFields"])
     if (!Schema.isSchema(schema)) return yield* refuse(`the second argument ${schemaRule}`)
     const codec = schemaCodec<A, RD | RE>(schema, options?.format ?? "json", yield* Effect.context<RD | RE>())
-    const collection = codec instanceof InvalidRequest ? codec : makeCollection(yield* DistKv, prefix, codec)
+    const collection = codec instanceof InvalidRequest ? codec : makeCollection(yield* DistKv, prefix, codec, options)
     return collection instanceof InvalidRequest ? yield* collection : collection
   })
 }

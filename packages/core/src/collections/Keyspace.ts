@@ -1,5 +1,5 @@
 /** Translates between the keys and values of a collection and those of the store. */
-import { Effect } from "effect"
+import { Effect, Predicate } from "effect"
 import type { InvalidRequest } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { keysWith } from "../domain/KeyInterval.ts"
@@ -7,14 +7,25 @@ import { invalid } from "../requests/Checks.ts"
 import { type Codec, type Replaced, runCodec } from "./Codec.ts"
 import type { CollectionEntry, CollectionRange } from "./CollectionCalls.ts"
 import { DecodeFailed } from "./DecodeFailed.ts"
+import type { UnknownFields } from "./UnknownFields.ts"
+
+/** The field in which a collection of either API has its `Keyspace`, for transactions. A spread copies it. */
+const keyspaceField = Symbol("distkv.keyspace")
+
+export const toKeyspaceField = <A, In>(keys: Keyspace<A, In> | undefined): object => ({ [keyspaceField]: keys })
+
+export const findKeyspace = <A, In>(collection: unknown): Keyspace<A, In> | undefined =>
+  Predicate.hasProperty(collection, keyspaceField) ? collection[keyspaceField] as Keyspace<A, In> : undefined
 
 export class Keyspace<A, In> {
   readonly prefix: string
   private readonly codec: Codec<A, In>
+  private readonly unknownFields: UnknownFields<A, In> | null
 
-  constructor(prefix: string, codec: Codec<A, In>) {
+  constructor(prefix: string, codec: Codec<A, In>, unknownFields: UnknownFields<A, In> | null) {
     this.prefix = prefix
     this.codec = codec
+    this.unknownFields = unknownFields
   }
 
   /** Anything but a string is passed on, so that the store refuses it, and no key ends in "undefined". */
@@ -39,7 +50,17 @@ export class Keyspace<A, In> {
 
   /** Returns an `Exit` if the codec does. */
   encode(key: string, value: In, replaced?: Replaced<A>): Effect.Effect<Uint8Array, InvalidRequest> {
-    return this.nameKey(key, runCodec((given) => this.codec.encode(given, replaced), value))
+    const { codec, unknownFields } = this
+    const encode = (given: In): Effect.Effect<Uint8Array, string> =>
+      unknownFields !== null && replaced !== undefined && "bytes" in replaced
+        ? Effect.flatMapEager(codec.encode(given, replaced), (next) => unknownFields.carryOver(replaced.bytes, next))
+        : codec.encode(given, replaced)
+    return this.nameKey(key, runCodec(encode, value))
+  }
+
+  /** Call it after the write of a value that has replaced another. */
+  warnOfDroppedField(): Effect.Effect<void> {
+    return this.unknownFields?.warn() ?? Effect.void
   }
 
   /** Returns an `Exit` unless the codec has to wait. */

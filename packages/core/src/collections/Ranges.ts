@@ -1,6 +1,6 @@
 /** A collection's `list`, `entries` and `watch`. */
 import { Effect, Predicate, Stream } from "effect"
-import type { DistKv, WatchEvent, WatchMessage } from "../DistKv.ts"
+import type { DistKv, ListResult, WatchEvent, WatchMessage } from "../DistKv.ts"
 import type { Compacted, InvalidRequest, ReadError } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { checkOptions, refuse } from "../recipes/Arguments.ts"
@@ -20,11 +20,11 @@ import { optionNames } from "./Options.ts"
 type Store = DistKv["Service"]
 type OnInvalid = CollectionEntriesOptions["onInvalid"]
 
-const checkRangeOptions = (
+export const checkRangeOptions = (
   options: CollectionEntriesOptions,
   names: ReadonlyArray<string>
 ): Effect.Effect<void, InvalidRequest> =>
-  Effect.flatMap(
+  Effect.flatMapEager(
     checkOptions(options, names),
     () =>
       options.onInvalid === undefined || Predicate.isFunction(options.onInvalid)
@@ -56,7 +56,14 @@ export const list = Effect.fnUntraced(function*<A, In>(
 ): Effect.fn.Return<CollectionPage<A>, ReadError | Compacted | DecodeFailed> {
   yield* checkRangeOptions(options, optionNames.list)
   const { onInvalid, ...range } = options
-  const page = yield* kv.list(keys.toFullRange(range))
+  return yield* decodePage(keys, yield* kv.list(keys.toFullRange(range)), onInvalid)
+})
+
+export const decodePage = Effect.fnUntraced(function*<A, In>(
+  keys: Keyspace<A, In>,
+  page: ListResult,
+  onInvalid: OnInvalid
+): Effect.fn.Return<CollectionPage<A>, DecodeFailed> {
   const last = page.more ? page.entries.at(-1) : undefined
   const entries = yield* decodeAll(keys, page.entries, onInvalid)
   return { ...page, entries, ...last !== undefined && { next: keys.toRelative(last.key) } }

@@ -95,7 +95,11 @@ export const update = Effect.fnUntraced(function*<A, In>(
   for (let timeout = total; timeout > 0; timeout = deadline - (yield* now)) {
     const { result: next, revision } = yield* kv.modify(keys.toFull(key), decide, { timeout })
     if (next === null) return yield* new KeyNotFound({ key: keys.toFull(key), revision })
-    if (!(next instanceof Pending)) return { value: (yield* next).value, revision }
+    if (!(next instanceof Pending)) {
+      const { value } = yield* next
+      yield* keys.warnOfDroppedField()
+      return { value, revision }
+    }
     // A user's own `modify` returns the work like any other result.
     yield* Effect.timeoutOrElse(next.work, { duration: deadline - (yield* now), orElse: late })
   }

@@ -9,6 +9,11 @@ import type { WatchOptions } from "./Watch.ts"
 export interface CollectionOptions {
   /** Values are stored as JSON, or are strings (`text`) or `Uint8Array`s (`bytes`). Default: `json`. */
   readonly format?: "json" | "text" | "bytes" | undefined
+  /**
+   * `update` and transactions keep the stored fields that the schema does not know, such as those of a newer version of
+   * your service. Default: they drop them, and the first one logs a warning.
+   */
+  readonly keepUnknownFields?: boolean | undefined
 }
 
 /** The error for a stored value that is not valid. */

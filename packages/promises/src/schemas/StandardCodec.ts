@@ -42,6 +42,7 @@ export const makeStandardCodec = <In, A>(
   })
   return {
     decode: (bytes) => Effect.flatMapEager(plain.decode(bytes), validate),
+    isSame: (a, b) => isSame(toTree(a), toTree(b)),
     encode: (value, replaced) =>
       Effect.flatMapEager(plain.encode(value), (bytes) => {
         const checked = Effect.mapErrorEager(

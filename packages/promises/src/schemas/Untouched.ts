@@ -18,7 +18,7 @@ export interface Reading {
 const identify = ({ from, path }: Pick<Difference, "from" | "path">): string =>
   JSON.stringify([findName(path), from], (_, part: unknown) => typeof part === "bigint" ? String(part) : part)
 
-const transformedAgain = "the function of update has returned this as it was read, and the schema would transform it " +
+const transformedAgain = "the function has handed this back as it was read, and the schema would transform it " +
   "again; convert it back to the schema's input, or use set with ifRevision"
 
 /** Fails if a field of the function's argument is in its result, and would no longer read the same. */
@@ -29,7 +29,10 @@ export const checkUntouched = Effect.fnUntracedEager(function*(
 ): Effect.fn.Return<void, string> {
   const transformed = compare(after.input, after.output)
   if (transformed.length === 0) return
-  const { input, output } = yield* readBefore()
+  // A transaction may replace a value that this schema cannot read. Its function then got no output to hand back.
+  const before = yield* Effect.catchEager(readBefore(), () => Effect.succeed(null))
+  if (before === null) return
+  const { input, output } = before
   const changed = transformed.filter(({ path, to }) => !isSame(readAt(output, path), to))
   if (changed.length === 0) return
   const suspects = new Map(changed.map((difference) => [identify(difference), difference]))

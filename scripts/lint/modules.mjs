@@ -27,9 +27,16 @@ const contracts = [
 ]
 const replica = [...contracts, "core/store", "core/raft/rules", "core/raft"]
 const machinery = [...replica, "core/node", "core/replicas", "core/requests", "core/recipes", "core/service"]
-const core = [...machinery, "core/collections", "core/NamedSettings", "core/DistKvConfig", "core/DistKvLayer"]
+const core = [
+  ...machinery,
+  "core/collections",
+  "core/transactions",
+  "core/NamedSettings",
+  "core/DistKvConfig",
+  "core/DistKvLayer"
+]
 /** What a client may load: neither Raft nor the store. */
-const forClients = [...contracts, "core/requests", "core/recipes", "core/collections"]
+const forClients = [...contracts, "core/requests", "core/recipes", "core/collections", "core/transactions"]
 const jobs = ["@distkv/jobs", "@distkv/jobs/internal"]
 const jobReports = "@distkv/jobs/internal/reports"
 
@@ -109,6 +116,7 @@ export const arrows = {
   "core/requests": contracts,
   "core/recipes": [...contracts, "core/requests"],
   "core/collections": [...contracts, "core/requests", "core/recipes"],
+  "core/transactions": [...contracts, "core/requests", "core/recipes", "core/collections"],
   "core/DistKvStatus": vocabulary,
   "core/DistKvWatch": vocabulary,
   "core/DirectCalls": [...vocabulary, "core/DistKv", "core/Txn"],

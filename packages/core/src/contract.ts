@@ -19,6 +19,7 @@ export type {
 } from "./collections/CollectionCalls.ts"
 export { DecodeFailed } from "./collections/DecodeFailed.ts"
 export { describeJsonLoss, isPlainObject } from "./collections/Json.ts"
+export { findKeyspace, toKeyspaceField } from "./collections/Keyspace.ts"
 export {
   type AddMember,
   type AtRevision,
@@ -107,6 +108,7 @@ export { modifyOver } from "./recipes/Modify.ts"
 export { awaitReady, type ReadyOptions } from "./recipes/Ready.ts"
 export { withRecipes } from "./recipes/Recipes.ts"
 export { now as monotonicNow } from "./recipes/Store.ts"
+export { bindToCaller } from "./recipes/ThisProcess.ts"
 export { answered } from "./requests/answered.ts"
 export { capturing, withCapturedArguments } from "./requests/CapturedCalls.ts"
 export { type Checked, readMillis } from "./requests/Checks.ts"
@@ -118,4 +120,15 @@ export { txnCommand } from "./requests/TxnChecks.ts"
 export { warnOfUnknownOptions, warnSparingly } from "./requests/Warnings.ts"
 export { Spans } from "./Spans.ts"
 export { TimeSkips } from "./TimeSkips.ts"
+export type { Attempt } from "./transactions/Attempt.ts"
+export { AttemptCollection } from "./transactions/AttemptCollection.ts"
+export { runTransaction } from "./transactions/Retrying.ts"
+export { Transaction } from "./transactions/Transaction.ts"
+export type {
+  TransactionCollection,
+  TransactionError,
+  TransactionListOptions,
+  TransactionSetOptions
+} from "./transactions/TransactionCalls.ts"
+export type { Encoded } from "./transactions/Write.ts"
 export { Guard, type Guards, type IncrementOp, Op, type Ops, type SetOp, type Txn, type TxnResult } from "./Txn.ts"

@@ -3,7 +3,7 @@
  * value is the duration of the process's writes in milliseconds. Tickets are served in the order of their
  * `createRevision`.
  */
-import { Effect } from "effect"
+import { Effect, Random } from "effect"
 import type { DistKv, ReadOptions } from "../DistKv.ts"
 import type { ReadError } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
@@ -40,12 +40,20 @@ export const checkEveryMs = 20
 
 const decoder = new TextDecoder()
 
+export const readTicketMs = (value: Uint8Array): number => Math.min(Number(decoder.decode(value)) || 0, maxCallMs)
+
+/** How long a turn may last, for the duration in its ticket. A client needs up to three reads that take as long. */
+export const limitTurn = (statedMs: number): number => 5 * statedMs + 100
+
+export const drawTicketKey = (line: string): Effect.Effect<string> =>
+  Effect.map(Random.next, (chance) => line + Math.floor(chance * 16 ** idDigits).toString(16).padStart(idDigits, "0"))
+
 const toLine = (prefix: string, entries: ReadonlyArray<Entry>, revision: number): Line => ({
   revision,
   tickets: entries
     .filter(({ key }) => key.length === prefix.length + idDigits && key.startsWith(prefix))
     .sort((a, b) => a.createRevision - b.createRevision)
-    .map(({ key, value }) => ({ key, writeMs: Math.min(Number(decoder.decode(value)) || 0, maxCallMs) }))
+    .map(({ key, value }) => ({ key, writeMs: readTicketMs(value) }))
 })
 
 /** Reads tickets for all keys of a service. Usually there are none at all, and one read tells that to every key. */

@@ -6,15 +6,22 @@
  * Turns only decide when a process writes. The write's guard alone keeps it atomic, so a ticket that cannot be read,
  * written or deleted fails no call: the process then competes without turns, and the ticket expires.
  */
-import { Effect, Exit, Fiber, Random } from "effect"
+import { Effect, Exit, Fiber } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
-import { checkEveryMs, idDigits, type Line, linePrefix, noLine, type Ticket, type Tickets } from "./Tickets.ts"
+import {
+  checkEveryMs,
+  drawTicketKey,
+  limitTurn,
+  type Line,
+  linePrefix,
+  noLine,
+  type Ticket,
+  type Tickets
+} from "./Tickets.ts"
 
 /** A process takes a ticket if its calls would take longer than this, in milliseconds. Until then, it just retries. */
 const ticketAfterMs = 100
-/** A turn may last this many writes, and `ticketAfterMs`. A client needs up to three reads that take as long. */
-const writesPerTurn = 5
 /** The assumed duration of a write before the first one, in milliseconds. */
 const unknownWriteMs = 250
 /** The number of deleted tickets that are remembered, since reads may still show them. */
@@ -121,8 +128,7 @@ export class Turns {
     const { calls, now, tickets } = this.parts
     if (this.own !== null || now() - this.since + (tickets.writeMs ?? 0) < ticketAfterMs) return Effect.void
     return Effect.gen({ self: this }, function*() {
-      const id = Math.floor((yield* Random.next) * 16 ** idDigits)
-      const key = this.prefix + id.toString(16).padStart(idDigits, "0")
+      const key = yield* drawTicketKey(this.prefix)
       const timeout = this.timeout()
       const value = String(Math.ceil(tickets.writeMs ?? unknownWriteMs))
       const set = calls.set(key, value, { ttl: Math.ceil(timeout), timeout })
@@ -219,7 +225,7 @@ export class Turns {
           if (own !== null && isListed) own.isKnown = true
           yield* Effect.uninterruptible(this.enterIfLate())
           if (head.key !== first.key) first = { key: head.key, since: now() }
-          if (now() - first.since > writesPerTurn * head.writeMs + ticketAfterMs) yield* this.remove(head.key)
+          if (now() - first.since > limitTurn(head.writeMs)) yield* this.remove(head.key)
           else yield* Effect.sleep(Math.min(50, Math.max(1, head.writeMs / 16)))
         } else if (own === null || this.own === null || own.isKnown) return
         else if (!isListed) yield* Fiber.join(own.writing)

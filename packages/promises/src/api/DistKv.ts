@@ -11,6 +11,7 @@ import type { LiveMap, LiveOptions, LiveValue } from "./Live.ts"
 import type * as Locks from "./Locks.ts"
 import type { Queue, QueueOptions } from "./Queue.ts"
 import type { StandardSchema } from "./StandardSchema.ts"
+import type { Transaction } from "./Transaction.ts"
 import type { Guards, Ops, Txn, TxnResult } from "./Txn.ts"
 import type { WatchMessage, WatchOptions, WatchRange } from "./Watch.ts"
 
@@ -131,6 +132,11 @@ export interface DistKv extends AsyncDisposable {
    * ```
    */
   readonly watch: (range: WatchRange, options?: WatchOptions) => AsyncIterable<WatchMessage>
+  /**
+   * Runs `f` and commits its writes atomically. After a conflict, `f` runs again until `timeout`, so it must have no
+   * other side effects. If it throws, nothing is written. It never runs again after `OutcomeUnknown`.
+   */
+  readonly transaction: <A>(f: (tx: Transaction) => A | PromiseLike<A>, options?: Keys.CallOptions) => Promise<A>
   /**
    * Executes one of two branches atomically: `then` if all guards hold, otherwise `else`. See `Guard` and `Op`.
    *

@@ -5,9 +5,11 @@ import {
   type CollectionEvent,
   type CollectionMessage,
   type Entry,
+  findKeyspace,
   findUnknownName,
   makeCollection,
-  plainCodec
+  plainCodec,
+  toKeyspaceField
 } from "@distkv/core/internal/contract"
 import { Effect, identity, Option } from "effect"
 import type * as Plain from "../api/Collection.ts"
@@ -27,7 +29,7 @@ export const makeCodec = <In, A>(
   clockChecks: ClockChecks,
   options?: Plain.CollectionOptions
 ): Codec<A, In> => {
-  const { format, ...others } = capture(options) ?? {}
+  const { format, keepUnknownFields: _, ...others } = capture(options) ?? {}
   const unknown = findUnknownName(others, new Set())
   if (unknown !== undefined) throw toError(invalid(`unknown option ${JSON.stringify(unknown)}`))
   const plain = orThrow(plainCodec(format))
@@ -52,7 +54,7 @@ const toMessage = <A>(message: CollectionMessage<A>): Plain.CollectionMessage<A>
 }
 
 /** `onInvalid` gets this package's errors, and is awaited. */
-const withReport = <Options extends Pick<Plain.CollectionEntriesOptions, "onInvalid">>(
+export const withReport = <Options extends Pick<Plain.CollectionEntriesOptions, "onInvalid">>(
   options: Options | undefined
 ): Omit<Options, "onInvalid"> | undefined => {
   const onInvalid = options?.onInvalid
@@ -68,9 +70,10 @@ export const makeCollectionCall =
     schema?: StandardSchema<In, A>,
     settings?: Plain.CollectionOptions
   ): Plain.Collection<A, In> => {
-    const values = orThrow(makeCollection(kv, prefix, makeCodec(schema, clockChecks, settings)))
+    const values = orThrow(makeCollection(kv, prefix, makeCodec(schema, clockChecks, settings), settings))
     const { absent, key, op, present } = values
     return {
+      ...toKeyspaceField(findKeyspace(values)),
       prefix,
       key,
       get: async (key, options) =>

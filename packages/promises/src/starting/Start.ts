@@ -24,6 +24,7 @@ import { makeElectionCalls, makeLockCalls } from "../calls/LockCalls.ts"
 import { makeMonitoringCalls } from "../calls/MonitoringCalls.ts"
 import { makeQueueCall } from "../calls/QueueCalls.ts"
 import type { Direct, Service } from "../calls/Service.ts"
+import { makeTransactionCall } from "../calls/TransactionCalls.ts"
 import { closedMeanwhile, type Failure, invalid, toError, unwrap } from "../running/Failures.ts"
 import { keepAlive, storeClock } from "../running/KeepAlive.ts"
 import { Runner } from "../running/Runner.ts"
@@ -139,6 +140,7 @@ const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: Task): 
     ...makeClusterCalls(kv, runner),
     ...makeMonitoringCalls(kv, runner),
     collection: makeCollectionCall(kv, runner),
+    transaction: makeTransactionCall(kv, runner),
     queue: makeQueueCall(kv, runner),
     cron: makeCronCall(kv, runner),
     url,

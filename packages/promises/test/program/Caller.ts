@@ -23,7 +23,7 @@ const isData = (value: unknown): value is object =>
 /** A deep copy, in which `replace` gives the functions. */
 const copy = (value: unknown, path: string, replace: (call: Call, path: string) => Call): unknown => {
   if (typeof value === "function") return replace(value as Call, path)
-  if (!isData(value) || value instanceof Error) return value
+  if (!isData(value) || value instanceof Error || path.endsWith("Symbol(distkv.keyspace)")) return value
   if (value instanceof Uint8Array) return new Uint8Array(value)
   if (value instanceof Date || value instanceof Map || value instanceof Set) return structuredClone(value)
   if (Array.isArray(value)) return value.map((part) => copy(part, path, replace))

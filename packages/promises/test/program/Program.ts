@@ -13,8 +13,9 @@ import { keySteps } from "./KeySteps.ts"
 import { queueSteps } from "./QueueSteps.ts"
 import { recipeSteps } from "./RecipeSteps.ts"
 import { sizeSteps } from "./SizeSteps.ts"
+import { transactionSteps } from "./TransactionSteps.ts"
 
-const repeated = [keySteps, recipeSteps, collectionSteps, counterSteps, queueSteps].flatMap((steps) =>
+const repeated = [keySteps, recipeSteps, collectionSteps, counterSteps, queueSteps, transactionSteps].flatMap((steps) =>
   Object.entries(steps)
 )
 const once = [sizeSteps, clusterSteps, cronSteps].flatMap((steps) => Object.entries(steps))

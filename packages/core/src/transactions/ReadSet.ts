@@ -1,0 +1,74 @@
+/**
+ * What one run of a transaction has read, and the guards that hold while all of that is still true.
+ *
+ * Invariant (I223): each answer that the function got from the store is covered by a guard.
+ */
+import type { UnchangedRange } from "../domain/calls/UnchangedRange.ts"
+import { compareKeys, type Entry } from "../domain/Entry.ts"
+import { intersect, isWithin, type KeyInterval } from "../domain/KeyInterval.ts"
+import { maxTxnEntries } from "../domain/Txn.ts"
+import { Guard } from "../Txn.ts"
+
+interface ListedRange extends KeyInterval {
+  /** The stored keys in it. */
+  readonly keys: Set<string>
+}
+
+const reaches = (a: KeyInterval, b: KeyInterval): boolean => a.to === null || compareKeys(a.to, b.from) >= 0
+
+const unite = (older: ListedRange, newer: ListedRange): ListedRange => {
+  for (const key of newer.keys) older.keys.add(key)
+  return {
+    from: compareKeys(older.from, newer.from) < 0 ? older.from : newer.from,
+    to: older.to === null || (newer.to !== null && compareKeys(older.to, newer.to) > 0) ? older.to : newer.to,
+    keys: older.keys
+  }
+}
+
+export class ReadSet {
+  /** The keys that were read one by one; null for a missing one. */
+  readonly entries: Map<string, Entry | null> = new Map()
+  ranges: ReadonlyArray<ListedRange> = []
+  /** True once the ranges have too many entries for a commit. No more are noted, so that a long scan holds no memory. */
+  hasTooManyEntries = false
+  /** The first key behind each page that said `more`. Only its existence was revealed. */
+  private readonly following = new Set<string>()
+
+  /** Notes a page of the range `asked`, which has covered `part`. Neighbouring pages share one guard. */
+  addPage(asked: KeyInterval, part: KeyInterval, keys: ReadonlyArray<string>, following: string | undefined): void {
+    if (this.hasTooManyEntries) return
+    if (following !== undefined) this.following.add(following)
+    let united: ListedRange = { ...part, keys: new Set(keys.filter((key) => isWithin(part, key))) }
+    const others: Array<ListedRange> = []
+    for (const range of this.ranges) {
+      // A neighbour outside of `asked` may lie in another prefix of the caller's token, and no guard can span both.
+      if (reaches(range, part) && reaches(part, range) && intersect(range, asked) !== null) {
+        united = unite(range, united)
+      } else others.push(range)
+    }
+    this.ranges = [...others, united]
+    this.hasTooManyEntries = this.ranges.reduce((sum, range) => sum + range.keys.size, 0) > maxTxnEntries
+  }
+
+  has(key: string): boolean {
+    return this.entries.has(key) || this.isListed(key)
+  }
+
+  toGuards(revision: number): ReadonlyArray<Guard> {
+    const guards: Array<Guard | UnchangedRange> = []
+    for (const [key, entry] of this.entries) {
+      if (this.isListed(key)) continue
+      if (entry === null) guards.push(Guard.absent(key))
+      else guards.push(Guard.modRevision(key, "=", entry.modRevision))
+    }
+    for (const key of this.following) if (!this.has(key)) guards.push(Guard.present(key))
+    for (const { from, keys, to } of this.ranges) {
+      guards.push({ unchanged: to === null ? { from } : { from, to }, revision, count: keys.size })
+    }
+    return guards as ReadonlyArray<Guard>
+  }
+
+  private isListed(key: string): boolean {
+    return this.ranges.some((range) => isWithin(range, key))
+  }
+}

@@ -1,0 +1,73 @@
+/**
+ * Runs the function of a transaction until its commit succeeds.
+ *
+ * Invariant (I224): the function runs again only if its commit was not sent, or the store has answered that a guard
+ * failed. So it takes effect once at most.
+ */
+import { Effect, Exit } from "effect"
+import type { CallOptions } from "../DistKv.ts"
+import { DeadlineExceeded, InvalidRequest } from "../DistKvError.ts"
+import { checkTimeout } from "../requests/Checks.ts"
+import { writeOptions } from "../requests/WriteChecks.ts"
+import { Attempt } from "./Attempt.ts"
+import { checkOwnGuards, prepareCommit, sendCommit } from "./Commit.ts"
+import { Deadline } from "./Deadline.ts"
+import type { Store } from "./RevisionReader.ts"
+import type { TransactionError } from "./TransactionCalls.ts"
+import { Turn } from "./Turn.ts"
+
+/** A read reports its own error at the deadline, such as `NoLeader`. The function gets this long to pass that on. */
+const graceMs = 50
+
+const late = (runs: number): DeadlineExceeded =>
+  new DeadlineExceeded({
+    message: runs === 1
+      ? "the function of the transaction took until its timeout; nothing was changed"
+      : "the transaction conflicted with other writes until its timeout; nothing was changed"
+  })
+
+const repeat = Effect.fnUntraced(function*<A, E, R>(
+  kv: Store,
+  body: (attempt: Attempt) => Effect.Effect<A, E, R>,
+  deadline: Deadline,
+  turn: Turn
+): Effect.fn.Return<A, E | TransactionError, R> {
+  for (let runs = 1;; runs++) {
+    if (deadline.left() <= 0) return yield* late(runs)
+    const attempt = new Attempt(kv, deadline)
+    const exit = yield* turn.run(Effect.suspend(() => body(attempt))).pipe(
+      Effect.timeoutOrElse({ duration: deadline.timeout() + graceMs, orElse: () => Effect.fail(late(runs)) }),
+      Effect.ensuring(Effect.sync(() => void (attempt.isOver = true))),
+      Effect.exit
+    )
+    if (attempt.reader.isCompacted) continue
+    // All reads were of one revision, so an error or a result without writes needs no check.
+    if (Exit.isFailure(exit) || attempt.writes.size + attempt.guards.length === 0) return yield* exit
+    const commit = yield* prepareCommit(attempt)
+    if ((yield* turn.awaitRivals(attempt)) && attempt.reader.revision !== undefined) continue
+    // A commit just before the deadline would end a series of clear conflicts with an unknown outcome.
+    const reserveMs = runs === 1 ? 0 : Math.min(graceMs + 3 * turn.commitMs, deadline.totalMs / 5)
+    if (deadline.left() <= reserveMs) return yield* late(runs)
+    const { revision, succeeded } = yield* turn.commit(commit, (whole) => sendCommit(kv, whole, deadline))
+    if (succeeded) {
+      for (const collection of attempt.collections) yield* collection.warnOfDroppedField()
+      return exit.value
+    }
+    yield* checkOwnGuards(kv, attempt.guards, deadline)
+    yield* turn.afterConflict(attempt, revision)
+  }
+})
+
+export const runTransaction = <A, E, R>(
+  kv: Store,
+  body: (attempt: Attempt) => Effect.Effect<A, E, R>,
+  options: CallOptions | undefined
+): Effect.Effect<A, E | TransactionError, R> => {
+  const timeout = checkTimeout(writeOptions.call, options)
+  if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
+  return Effect.clockWith((clock) => {
+    const deadline = new Deadline(clock, timeout)
+    const turn = new Turn(kv, deadline)
+    return Effect.ensuring(repeat(kv, body, deadline, turn), Effect.suspend(() => turn.end()))
+  })
+}

@@ -1,0 +1,76 @@
+/** Reads the store for one run of a transaction. The first read is linearizable, and all others use its revision. */
+import { Effect, Iterable, Semaphore } from "effect"
+import type { AtRevision, CallOptions, DistKv, ListOptions, ListResult, ReadInfo } from "../DistKv.ts"
+import type { Compacted, ReadError } from "../DistKvError.ts"
+import { maxTxnOperations } from "../domain/Command.ts"
+import type { Entry } from "../domain/Entry.ts"
+import type { Revision } from "../domain/Position.ts"
+import type { Deadline } from "./Deadline.ts"
+import type { ReadSet } from "./ReadSet.ts"
+
+export type Store = Pick<DistKv["Service"], "getMany" | "list" | "txn">
+
+export class RevisionReader {
+  revision: Revision | undefined
+  /** True once a read has failed because the history of `revision` is gone. */
+  isCompacted = false
+  private readonly kv: Store
+  private readonly deadline: Deadline
+  private readonly found: ReadSet["entries"]
+  /** The keys for the next `getMany`. */
+  private readonly wanted = new Set<string>()
+  private readonly oneAtATime = Semaphore.makeUnsafe(1)
+
+  constructor(kv: Store, deadline: Deadline, reads: ReadSet) {
+    this.kv = kv
+    this.deadline = deadline
+    this.found = reads.entries
+  }
+
+  /** Keys that are asked for before the Effect runs share its read. */
+  get(key: string): Effect.Effect<Entry | null, ReadError | Compacted> {
+    const { found, wanted } = this
+    const known = found.get(key)
+    if (known !== undefined) return Effect.succeed(known)
+    wanted.add(key)
+    const fetch = Effect.suspend(() => {
+      wanted.delete(key)
+      if (found.has(key)) return Effect.void
+      const others = Array.from(Iterable.take(wanted, maxTxnOperations - 1))
+      for (const other of others) wanted.delete(other)
+      // Together, the values may be too large, or the caller may lack the right to one of the others.
+      return Effect.catch(
+        this.fetch([key, ...others]),
+        (error) => error._tag === "InvalidRequest" && others.length > 0 ? this.fetch([key]) : Effect.fail(error)
+      )
+    })
+    return Effect.map(this.oneAtATime.withPermit(fetch), () => found.get(key) ?? null)
+  }
+
+  list(options: ListOptions): Effect.Effect<ListResult, ReadError | Compacted> {
+    const page = Effect.suspend(() => this.read((at) => this.kv.list({ ...options, ...at })))
+    return this.revision === undefined ? this.oneAtATime.withPermit(page) : page
+  }
+
+  private fetch(keys: ReadonlyArray<string>): Effect.Effect<void, ReadError | Compacted> {
+    return Effect.map(
+      this.read((at) => this.kv.getMany(keys, at)),
+      ({ entries }) => keys.forEach((key, i) => this.found.set(key, entries[i] ?? null))
+    )
+  }
+
+  private read<A extends ReadInfo>(
+    call: (options: AtRevision & CallOptions) => Effect.Effect<A, ReadError | Compacted>
+  ): Effect.Effect<A, ReadError | Compacted> {
+    return Effect.mapBoth(call({ atRevision: this.revision, timeout: this.deadline.timeout() }), {
+      onSuccess: (result) => {
+        this.revision ??= result.revision
+        return result
+      },
+      onFailure: (error) => {
+        if (error._tag === "Compacted") this.isCompacted = true
+        return error
+      }
+    })
+  }
+}

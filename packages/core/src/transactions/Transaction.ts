@@ -1,0 +1,89 @@
+/** Transactions as functions, for users of Effect. They are built on the calls of `DistKv`, wherever it runs. */
+import { Effect, Exit, Option, Predicate } from "effect"
+import type { Collection } from "../collections/Collection.ts"
+import { copyValue } from "../collections/Copy.ts"
+import { type CallOptions, DistKv } from "../DistKv.ts"
+import { type Compacted, InvalidRequest } from "../DistKvError.ts"
+import { capture } from "../domain/calls/Capture.ts"
+import { refuse } from "../recipes/Arguments.ts"
+import { capturing } from "../requests/CapturedCalls.ts"
+import { checkBody, refuseOtherBody, refusePromiseBody } from "../requests/FunctionChecks.ts"
+import type { Attempt } from "./Attempt.ts"
+import { AttemptCollection } from "./AttemptCollection.ts"
+import { runTransaction } from "./Retrying.ts"
+import type { TransactionCalls, TransactionCollection, TransactionError } from "./TransactionCalls.ts"
+
+/** The argument of a transaction's function. Its reads see one revision of the store, and its own writes. */
+export interface Transaction extends TransactionCalls {}
+
+/** After a compaction the function runs again, so this run is interrupted instead of being given an error. */
+const read = <A, E extends { readonly _tag: string }>(
+  begin: () => Effect.Effect<A, E>
+): Effect.Effect<A, Exclude<E, Compacted>> =>
+  Effect.suspend(() => {
+    const reading = begin()
+    // The yield lets concurrent reads join this one.
+    return Effect.catch(
+      Exit.isExit(reading) ? reading : Effect.andThen(Effect.yieldNow, reading),
+      (error) => error._tag === "Compacted" ? Effect.interrupt : Effect.fail(error as Exclude<E, Compacted>)
+    )
+  })
+
+const viewCollection = <A, In>(attempt: Attempt, collection: Collection<A, In>): TransactionCollection<A, In> => {
+  const values = AttemptCollection.of<A, In>(attempt, collection)
+  if (values instanceof InvalidRequest) {
+    const fail = (): Effect.Effect<never, InvalidRequest> => Effect.fail(values)
+    return { get: fail, getEntry: fail, list: fail, set: fail, delete: fail }
+  }
+  const getEntry: TransactionCollection<A, In>["getEntry"] = (key) =>
+    Effect.map(read(() => values.getEntry(key)), Option.fromNullOr)
+  return {
+    getEntry,
+    get: (key) => Effect.map(getEntry(key), Option.map(({ value }) => value)),
+    list: capturing((options) => read(() => values.list(options))),
+    set: (key, given, givenOptions) => {
+      const [value, options] = [copyValue(given), capture(givenOptions)]
+      return Effect.flatMap(
+        Effect.suspend(() => values.encode(key, value)),
+        (bytes) => attempt.setEncoded(values.keys.toFull(key), Effect.succeed(bytes), options)
+      )
+    },
+    delete: capturing((key, options) => Effect.suspend(() => attempt.delete(values.keys.toFull(key), options)))
+  }
+}
+
+const view = (attempt: Attempt): Transaction => ({
+  get: (key) => Effect.map(read(() => attempt.get(key)), Option.fromNullOr),
+  list: capturing((options) => read(() => attempt.list(options))),
+  set: capturing((key, value, options) => Effect.suspend(() => attempt.set(key, value, options))),
+  delete: capturing((key, options) => Effect.suspend(() => attempt.delete(key, options))),
+  add: capturing((ops) => Effect.suspend(() => attempt.add(ops))),
+  guard: capturing((guard) => Effect.suspend(() => attempt.guard(guard))),
+  collection: (collection) => viewCollection(attempt, collection)
+})
+
+const name = "Transaction.run"
+
+/** Runs functions as transactions. */
+export const Transaction = {
+  /**
+   * Runs `f` and commits its writes atomically, as if nothing else had happened meanwhile. After a conflict, `f` runs
+   * again until `timeout`, so it must have no other side effects. If it fails, nothing is written. It never runs again
+   * after `OutcomeUnknown`.
+   */
+  run: <A, E, R>(
+    f: (tx: Transaction) => Effect.Effect<A, E, R>,
+    options?: CallOptions
+  ): Effect.Effect<A, E | TransactionError, R | DistKv> => {
+    if (typeof f !== "function") return refuse(`${name} needs a function`)
+    const refusal = checkBody(name, f)
+    if (refusal !== null) return Effect.fail(refusal)
+    const body = (attempt: Attempt): Effect.Effect<A, E | InvalidRequest, R> => {
+      const effect = f(view(attempt))
+      if (Effect.isEffect(effect)) return effect
+      return Effect.fail(Predicate.isPromiseLike(effect) ? refusePromiseBody(name) : refuseOtherBody(name))
+    }
+    const captured = capture(options)
+    return Effect.flatMap(DistKv, (kv) => runTransaction(kv, body, captured))
+  }
+}

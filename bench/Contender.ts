@@ -15,6 +15,8 @@ export interface Level {
   readonly consistency: "linearizable" | "stale"
   /** Each call takes and releases a lock, with a new lease or with one that the client keeps. */
   readonly lock?: "new" | "kept"
+  /** Each call moves 1 between two keys, with the transactions of the client or with a loop over guards. */
+  readonly transfer?: "function" | "handwritten"
 }
 
 /** The prefix of all loads that need no keys of their own. */

@@ -6,6 +6,7 @@ import { Deferred, Effect, ManagedRuntime, Stream } from "effect"
 import type { Level } from "../Contender.ts"
 import { call, type CallerResult, formatKey } from "../load/Callers.ts"
 import { callWithPromises } from "../load/PromiseCallers.ts"
+import { transferByFunction, transferByHand, transferByStm } from "../load/Transfers.ts"
 import type { ClientKind, ClientReply, ClientRequest } from "./Protocol.ts"
 
 interface Client {
@@ -49,9 +50,18 @@ const lockAndRelease = (kv: DistKv["Service"]) => (name: string) => kv.withLock(
 const connectPromises = async (endpoints: ReadonlyArray<string>): Promise<Client> => {
   const { connect } = await import("@distkv/promises")
   const kv = await connect({ endpoints })
+  const transfers = { function: transferByFunction(kv), handwritten: transferByHand(kv) }
   return {
     load: (level, ms) =>
-      callWithPromises({ set: (key, value) => kv.set(key, value), get: (key) => kv.get(key) }, level, ms),
+      callWithPromises(
+        {
+          set: (key, value) => kv.set(key, value),
+          get: (key) => kv.get(key),
+          transfer: level.transfer && transfers[level.transfer]
+        },
+        level,
+        ms
+      ),
     close: () => kv.close()
   }
 }
@@ -62,7 +72,11 @@ const connectEtcd3 = async (hosts: ReadonlyArray<string>): Promise<Client> => {
   return {
     load: (level, ms) =>
       callWithPromises(
-        { set: (key, value) => client.put(key).value(value).exec(), get: (key) => client.get(key).buffer() },
+        {
+          set: (key, value) => client.put(key).value(value).exec(),
+          get: (key) => client.get(key).buffer(),
+          transfer: level.transfer && transferByStm(client)
+        },
         level,
         ms
       ),

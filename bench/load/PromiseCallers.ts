@@ -3,11 +3,14 @@ import { encodeIntoCompressedBase64 } from "hdr-histogram-js"
 import type { Level } from "../Contender.ts"
 import { type CallerResult, formatKey } from "./Callers.ts"
 import { histogram, record } from "./Percentiles.ts"
+import type { Transfer } from "./Transfers.ts"
 
 export interface PromiseStore {
   readonly set: (key: string, value: Buffer) => Promise<unknown>
   /** A linearizable read. Resolves to null if the key is absent, which counts as an error. */
   readonly get: (key: string) => Promise<unknown>
+  /** If it is given, it replaces both. */
+  readonly transfer?: Transfer | undefined
 }
 
 export const callWithPromises = async (store: PromiseStore, level: Level, ms: number): Promise<CallerResult> => {
@@ -17,12 +20,17 @@ export const callWithPromises = async (store: PromiseStore, level: Level, ms: nu
   const began = performance.now()
   let operations = 0
   let errors = 0
+  const call = (index: number): Promise<unknown> => {
+    const key = keys[index]!
+    if (store.transfer !== undefined) {
+      return store.transfer(key, keys[(index + 1 + Math.floor(Math.random() * (level.keys - 1))) % level.keys]!)
+    }
+    return level.reads > 0 && Math.random() < level.reads ? store.get(key) : store.set(key, value)
+  }
   const caller = async () => {
     for (let asked = performance.now(); asked < began + ms;) {
-      const key = keys[Math.floor(Math.random() * level.keys)]!
-      const reads = level.reads > 0 && Math.random() < level.reads
       try {
-        if (await (reads ? store.get(key) : store.set(key, value)) === null) errors++
+        if (await call(Math.floor(Math.random() * level.keys)) === null) errors++
         else operations++
       } catch {
         errors++

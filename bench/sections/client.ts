@@ -28,7 +28,7 @@ import {
 } from "../Rounds.ts"
 import { type Section, selectContenders } from "../Section.ts"
 
-const allRows = ["writes", "reads", "locks", "watches"]
+const allRows = ["writes", "reads", "locks", "transfers", "watches"]
 
 /** Seconds of the same load before each later measurement. Background work of the last contender ends in them. */
 const rewarmSeconds = 0.4
@@ -43,6 +43,21 @@ const connectTo = (cluster: Servers, kind: "client" | "promises"): ClientContend
     cluster,
     () => cluster.addresses("all").toSorted().map((address) => `http://${address}`)
   )
+
+/** Among 10,000 accounts, callers rarely meet. Among ten, most have rivals. */
+const composeTransfers = (promises: Contender, npm: Contender): ReadonlyArray<Group> => {
+  const handwritten: Contender = {
+    ...promises,
+    name: "handwritten",
+    describe: "distkv's Promise API with a loop over getMany and txn, in place of transaction",
+    load: (level, ms) => promises.load({ ...level, transfer: "handwritten" }, ms)
+  }
+  return ([[64, 10_000], [16, 10], [1, 10_000]] as const).map(([callers, keys]) => ({
+    label: `${callers} transferring, ${keys} accounts`,
+    level: { ...writesBy(callers), keys, prefix: "account-", transfer: "function" },
+    contenders: [promises, handwritten, npm]
+  }))
+}
 
 const composeGroups = (testbed: Testbed, options: Options, own: Contender, rows: ReadonlyArray<string>) => {
   const other = etcd(testbed.makePath("etcd"))
@@ -73,7 +88,8 @@ const composeGroups = (testbed: Testbed, options: Options, own: Contender, rows:
   return selectContenders([
     ...rows.includes("writes") ? calls("writing", writesBy) : [],
     ...rows.includes("reads") ? calls("reading", (callers) => readsBy(callers, "linearizable")) : [],
-    ...rows.includes("locks") ? locks : []
+    ...rows.includes("locks") ? locks : [],
+    ...rows.includes("transfers") ? composeTransfers(promises, npm) : []
   ], options)
 }
 
@@ -161,6 +177,6 @@ const measure = async (testbed: Testbed, options: Options): Promise<void> => {
 export const client: Section = {
   name: "client",
   title: "The client",
-  about: "the public client beside etcd's Go client and etcd3: writes, reads, locks, idle watches",
+  about: "the public client beside etcd's Go client and etcd3: writes, reads, locks, transfers, idle watches",
   run: (options) => withTestbed(options, (testbed) => measure(testbed, options))
 }

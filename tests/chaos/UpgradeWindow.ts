@@ -30,7 +30,7 @@ export const expectText = (what: string, text: string, expected: string): void =
 const awaitWindow = ({ oldRelease, readUpgrade }: MixedCluster): Promise<number> =>
   until("the 24 hours begin", 10_000, async () => {
     const upgrade = await readUpgrade()
-    return upgrade?.rollbackTo === oldRelease ? upgrade.finishesAt ?? undefined : undefined
+    return upgrade?.rollbackTo === oldRelease ? upgrade?.finishesAt ?? undefined : undefined
   }, 100)
 
 /** All nodes run the new build when it begins. */

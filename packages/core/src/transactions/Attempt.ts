@@ -83,7 +83,7 @@ export class Attempt {
 
   /** For the value of a collection. `value` may be run several times. */
   setEncoded(key: string, value: Encoded, given: TransactionSetOptions | undefined): Noted {
-    if (Exit.isExit(value) && Exit.isFailure(value)) return value as Noted
+    if (Exit.isExit(value) && Exit.isFailure(value)) return value
     const options = capture(given)
     return Effect.flatMapEager(checkOptions(options, encodedSetNames), () => this.put(key, value, options))
   }

@@ -33,7 +33,7 @@ export class RevisionReader {
     const known = found.get(key)
     if (known !== undefined) return Effect.succeed(known)
     wanted.add(key)
-    const fetch = Effect.suspend(() => {
+    const readWanted = Effect.suspend(() => {
       wanted.delete(key)
       if (found.has(key)) return Effect.void
       const others = Array.from(Iterable.take(wanted, maxTxnOperations - 1))
@@ -44,7 +44,7 @@ export class RevisionReader {
         (error) => error._tag === "InvalidRequest" && others.length > 0 ? this.fetch([key]) : Effect.fail(error)
       )
     })
-    return Effect.map(this.oneAtATime.withPermit(fetch), () => found.get(key) ?? null)
+    return Effect.map(this.oneAtATime.withPermit(readWanted), () => found.get(key) ?? null)
   }
 
   list(options: ListOptions): Effect.Effect<ListResult, ReadError | Compacted> {

@@ -22,9 +22,10 @@ const read = <A, E extends { readonly _tag: string }>(
 ): Effect.Effect<A, Exclude<E, Compacted>> =>
   Effect.suspend(() => {
     const reading = begin()
+    const isKnown: boolean = Exit.isExit(reading)
     // The yield lets concurrent reads join this one.
     return Effect.catch(
-      Exit.isExit(reading) ? reading : Effect.andThen(Effect.yieldNow, reading),
+      isKnown ? reading : Effect.andThen(Effect.yieldNow, reading),
       (error) => error._tag === "Compacted" ? Effect.interrupt : Effect.fail(error as Exclude<E, Compacted>)
     )
   })

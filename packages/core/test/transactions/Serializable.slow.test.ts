@@ -122,6 +122,5 @@ it("histories of transactions are strictly serializable", () => {
     })
     for (const event of history.events) counts[event] = (counts[event] ?? 0) + 1
   }
-  console.log(counts)
   assert.hasAllKeys(counts, ["done", "refused", "unknown", "conflict", "compaction", "expiry", "ticket"])
 }, 3_600_000)

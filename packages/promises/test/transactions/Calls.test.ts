@@ -54,7 +54,8 @@ it("a thrown error is passed on, writes nothing, and ends the tx", async () => {
 
 it("a function that hangs ends at the timeout", async () => {
   const kv = await openForTest()
-  await rejection("DeadlineExceeded", kv.transaction(() => new Promise(() => {}), { timeout: 10 }))
+  const hanging = kv.transaction(() => new Promise(() => {}), { timeout: 10 })
+  assert.strictEqual((await rejection("DeadlineExceeded", hanging)).applied, "no")
 })
 
 it("sets keep and remove a TTL as a series of plain ones does", async () => {
@@ -80,7 +81,7 @@ it("sets keep and remove a TTL as a series of plain ones does", async () => {
   await rejection("CompareFailed", kv.transaction((tx) => tx.set("a", "", { ifRevision: 0 })))
 })
 
-it("it adds a job once while a lock is held, and fails without another run once that is lost", async () => {
+it("a transaction adds a job once while a lock is held, and fails without another run once that is lost", async () => {
   const kv = await openForTest()
   const [lock, mails] = [await kv.lock("l"), kv.queue("mails")]
   let runs = 0
@@ -139,6 +140,7 @@ it("mistakes are refused", async () => {
     (tx) => tx.collection(kv.collection("n/", z.int())).set("a", 0.5)
   ]
   for (const mistake of mistakes) await rejection("InvalidRequest", kv.transaction(mistake))
+  assert.isEmpty((await kv.list()).entries)
 })
 
 it("close waits for a transaction in progress", async () => {

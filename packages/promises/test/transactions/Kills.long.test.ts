@@ -26,7 +26,8 @@ const transfer = ({ kv }: Pick<Kit, "kv">, id: number, [from, to, amount]: Trans
     (error) => error.applied == null || error.code === "InvalidRequest" ? Promise.reject(error) : error.applied
   )
 
-const audit = async (kv: DistKv, outcomes: ReadonlyArray<Outcome>): Promise<void> => {
+/** Returns the number of committed transfers. */
+const audit = async (kv: DistKv, outcomes: ReadonlyArray<Outcome>): Promise<number> => {
   const { entries, revision } = await kv.collection<number>("accounts/").list({ timeout: "60s" })
   const [balances, committed] = [Array.from({ length: 10 }, () => 0), new Set<number>()]
   for await (
@@ -43,11 +44,10 @@ const audit = async (kv: DistKv, outcomes: ReadonlyArray<Outcome>): Promise<void
   for (const [id, outcome] of outcomes.entries()) {
     if (outcome !== "unknown") assert.strictEqual(committed.has(id), outcome === "done", `transfer ${id}`)
   }
-  const count = (outcome: Outcome): number => outcomes.filter((one) => one === outcome).length
-  console.log(`${committed.size} committed; ${count("done")} done, ${count("no")} refused, ${count("unknown")} unknown`)
+  return committed.size
 }
 
-it("through ten kills of the leader, the sum holds and no transfer counts twice", async () => {
+it("through ten kills of the leader, the sum holds and no transfer counts twice", async ({ annotate }) => {
   const ports = await Promise.all(Array.from({ length: 6 }, () => drawPort()))
   const common = {
     peers: ports.slice(0, 3).map((port) => `127.0.0.1:${port}`),
@@ -101,6 +101,7 @@ it("through ten kills of the leader, the sum holds and no transfer counts twice"
     while (load.isOn) await transferOn(i % 4)
   })
   await Promise.all([killLeaders(), ...callers])
-  console.log(`transfers by the replicas and the client: ${done.join(", ")}`)
-  await audit(kv, outcomes)
+  assert.isAtLeast(await audit(kv, outcomes), 800)
+  const count = (outcome: Outcome): number => outcomes.filter((one) => one === outcome).length
+  await annotate(`${done.join(" + ")} done, ${count("no")} refused, ${count("unknown")} unknown`)
 }, 900_000)

@@ -19,7 +19,7 @@ const countPages = async (tx: Transaction, prefix: string, limit: number, after?
 }
 
 forEachKind((store) => {
-  const run = <A>(f: (tx: Transaction) => A): Promise<unknown> => store().transaction(f, patiently)
+  const run = (f: (tx: Transaction) => unknown): Promise<unknown> => store().transaction(f, patiently)
   const expectLimit = async (limit: number, f: (tx: Transaction) => unknown): Promise<void> =>
     assert.include((await rejection("InvalidRequest", run(f))).message, String(limit))
 

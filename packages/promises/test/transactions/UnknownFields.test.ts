@@ -13,6 +13,8 @@ interface User {
   readonly seats?: number
 }
 
+const addIf = (isNew: boolean, fields: object): object => isNew ? fields : {}
+
 const withZod = (isNew: boolean): z.ZodType =>
   z.object({
     visits: z.number(),
@@ -28,15 +30,15 @@ const schemas: Readonly<Record<string, (isNew: boolean) => unknown>> = {
     v.object({
       visits: v.number(),
       nick: v.optional(v.string()),
-      home: v.object({ city: v.string(), ...isNew && { zip: v.number() } }),
-      ...isNew && { seats: v.number() }
+      home: v.object({ city: v.string(), ...addIf(isNew, { zip: v.number() }) }),
+      ...addIf(isNew, { seats: v.number() })
     }),
   Effect: (isNew) =>
     Schema.toStandardSchemaV1(Schema.Struct({
       visits: Schema.Finite,
       nick: Schema.optional(Schema.String),
-      home: Schema.Struct({ city: Schema.String, ...(isNew ? { zip: Schema.Finite } : {}) as {} }),
-      ...(isNew ? { seats: Schema.Finite } : {}) as {}
+      home: Schema.Struct({ city: Schema.String, ...addIf(isNew, { zip: Schema.Finite }) }),
+      ...addIf(isNew, { seats: Schema.Finite })
     }))
 }
 

@@ -39,7 +39,7 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
   --warm-up N      least seconds of the same load before a contender's first measurement (1 before later ones)
   --only LIST      measure only these contenders; ordinary: some of distkv, protocol, release, redis
                    redis: some of three, one, release, redis
-  --rows LIST      client: some of writes, reads, locks, watches; workflows: of workflows, queue, backlog;
+  --rows LIST      client: some of writes, reads, locks, transfers, watches; workflows: of workflows, queue, backlog;
                    etcd: some of put, txn, get, fan-out, resume, pages, lists; footprint: of start, idle, calls;
                    ordinary: some of sets, gets, jobs, idle, backlog, hits, inexact
                    jobs: some of backlog, single, trickle, counter, counters, cache, long

@@ -148,7 +148,8 @@ const measure = async (testbed: Testbed, options: Options): Promise<void> => {
   const clusters = [...new Set(contenders.flatMap((contender) => contender.clusters))]
   await testbed.start(clusters)
   await testbed.wake(clusters)
-  for (const cluster of new Set(contenders.map((one) => one.clusters[0]!))) await cluster.fill(10_000, 256)
+  const needKeys = groups.filter(({ level }) => level.transfer === undefined).flatMap((group) => group.contenders)
+  for (const cluster of new Set(needKeys.map((one) => one.clusters[0]!))) await cluster.fill(10_000, 256)
   const raw = { measurements: [] as Array<Measurement>, watchRounds }
   const conclude = () => {
     const targets = compareWithTargets("client", encryption, raw)

@@ -1,6 +1,6 @@
 /**
  * Queues the transactions of one store handle that read and write the same keys. Of those that ran side by side, only
- * one could commit, so n of them would need n²/2 runs. A transaction enters all its lines at once, so none can deadlock.
+ * one could commit, so n of them would need n²/2 runs. Each enters all its lines at once, so none can deadlock.
  */
 import { Latch } from "effect"
 

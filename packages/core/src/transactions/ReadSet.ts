@@ -29,7 +29,7 @@ export class ReadSet {
   /** The keys that were read one by one; null for a missing one. */
   readonly entries: Map<string, Entry | null> = new Map()
   ranges: ReadonlyArray<ListedRange> = []
-  /** True once the ranges have too many entries for a commit. No more are noted, so that a long scan holds no memory. */
+  /** True once the ranges have too many entries for a commit. No more are noted, so a long scan holds no memory. */
   hasTooManyEntries = false
   /** The first key behind each page that said `more`. Only its existence was revealed. */
   private readonly following = new Set<string>()

@@ -6,7 +6,7 @@
  * Turns only decide when a transaction commits; its guards alone keep it correct. So a ticket that cannot be read,
  * written or deleted fails no call: the transaction then competes without turns, and the ticket expires.
  *
- * Invariant (I226): it holds one ticket at most, and with a ticket it waits only for earlier ones. So none can deadlock.
+ * Invariant (I226): it holds one ticket at most, and then waits only for earlier ones. So none can deadlock.
  */
 import { Effect, Fiber } from "effect"
 import { maxTxnOperations } from "../domain/Command.ts"

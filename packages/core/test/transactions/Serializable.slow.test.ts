@@ -1,5 +1,5 @@
 /**
- * I223, I224: random transactions under faults, beside expiry and compaction. Watches record the store at each revision.
+ * I223, I224: random transactions under faults, beside expiry and compaction. Watches record each revision.
  * A commit must be what its function does on the revision before it. `DISTKV_SEEDS` is the number of seeds.
  */
 import { DistKv, Transaction, type WatchMessage } from "@distkv/core"

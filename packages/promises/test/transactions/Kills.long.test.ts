@@ -9,7 +9,7 @@ import { makeDirectory } from "../Stores.ts"
 type Outcome = "done" | "no" | "unknown"
 type Transfer = readonly [from: number, to: number, amount: number]
 
-/** It also runs in other processes. The receipt is not read, so a second commit would succeed, and raise its version. */
+/** It also runs in other processes. The receipt is not read, so a second commit would raise its version. */
 const transfer = ({ kv }: Pick<Kit, "kv">, id: number, [from, to, amount]: Transfer): Promise<Outcome> =>
   kv.transaction(async (tx) => {
     const accounts = tx.collection(kv.collection<number>("accounts/"))

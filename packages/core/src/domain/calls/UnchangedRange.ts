@@ -1,6 +1,6 @@
 /**
  * The guard of a transaction that has listed a range. It holds if the range has `count` entries, and none was written
- * after `revision`. An insert or a change leaves a newer entry, and a deletion lowers the count, so it needs no history.
+ * after `revision`. An insert or change leaves a newer entry, and a deletion lowers the count, so it needs no history.
  */
 import { Schema } from "effect"
 import { KeyRange } from "../KeyRange.ts"

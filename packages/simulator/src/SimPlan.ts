@@ -69,7 +69,8 @@ export const faultClasses = [
   "rotSnapshot",
   "replace",
   "slowNode",
-  "bandwidth"
+  "bandwidth",
+  "throttleDisk"
 ] as const
 /** A kind of fault that a simulation can inject. */
 export type FaultClass = (typeof faultClasses)[number]

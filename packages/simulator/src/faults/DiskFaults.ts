@@ -1,4 +1,4 @@
-/** Faults of disks: slow, hung, failing once or for a while, full, wiped. */
+/** Faults of disks: slow, throttled, hung, failing once or for a while, full, wiped. */
 import type { Acts, Adversary } from "./Adversary.ts"
 import { FaultMaker } from "./FaultMaker.ts"
 
@@ -10,6 +10,19 @@ class DiskFaults<App> extends FaultMaker<App> {
     logDevice.faults.meanDelayMs = this.random.between(0.1, 1.5) * this.electionTimeoutMs
     this.adversary.later(this.adversary.lasting(), () => void (logDevice.faults.meanDelayMs = before))
     return node.isRunning
+  }
+
+  /** One volume or all of them make few writes a second. */
+  readonly throttleDisk = () => {
+    const nodes = this.random.chance(0.5) ? [this.adversary.anyNode()] : [...this.cluster.nodes.values()]
+    const limit = (operationsPerSecond: number): void => {
+      for (const { disk } of nodes) disk.logDevice.throttle.operationsPerSecond = operationsPerSecond
+    }
+    const operations = this.random.pick([30, 60, 120])
+    limit(operations)
+    this.adversary.note(`the disks of ${nodes.map(({ id }) => id).join(", ")} make ${operations} writes a second`)
+    this.adversary.later(this.adversary.lasting() * 2, () => limit(Number.POSITIVE_INFINITY))
+    return nodes.some((node) => node.isRunning)
   }
 
   readonly hangDisk = () => {
@@ -76,6 +89,6 @@ class DiskFaults<App> extends FaultMaker<App> {
 }
 
 export const diskFaults = <App>(adversary: Adversary<App>): Acts => {
-  const { slowDisk, hangDisk, failDisk, fullDisk, noSpace, wipe } = new DiskFaults(adversary)
-  return { slowDisk, hangDisk, failDisk, fullDisk, noSpace, wipe }
+  const { slowDisk, throttleDisk, hangDisk, failDisk, fullDisk, noSpace, wipe } = new DiskFaults(adversary)
+  return { slowDisk, throttleDisk, hangDisk, failDisk, fullDisk, noSpace, wipe }
 }

@@ -15,6 +15,7 @@ import { Effect } from "effect"
 import type { Prng } from "./Prng.ts"
 import type { DiskObserver } from "./SimDisk.ts"
 import type { SimHost } from "./SimHost.ts"
+import { SimThrottle } from "./SimThrottle.ts"
 import type { SimWorld } from "./SimWorld.ts"
 
 /** The current behaviour of a device. Faults and tests may change it at any time. */
@@ -58,6 +59,7 @@ interface PendingWrite {
   readonly what: keyof typeof pointsOf
   readonly moment: Moment | null
   readonly issuedAt: number
+  readonly operations: number
   readonly apply: () => void
   readonly settle: (exit: Effect.Effect<void, StorageFailed>) => void
 }
@@ -73,6 +75,8 @@ export class SimDevice {
   }
   /** Number of successful writes. */
   writes = 0
+  /** Shared by the devices of one volume. */
+  throttle: SimThrottle = new SimThrottle()
   private readonly observer: DiskObserver | null
   private readonly world: SimWorld
   private readonly name: string
@@ -122,7 +126,8 @@ export class SimDevice {
   write(
     what: keyof typeof pointsOf,
     apply: () => void,
-    moment: Moment | null = null
+    moment: Moment | null = null,
+    operations = 1
   ): Effect.Effect<void, StorageFailed> {
     return Effect.callback<void, StorageFailed>((resume) => {
       const host = this.host
@@ -134,7 +139,7 @@ export class SimDevice {
       }
       if (this.failed) this.observer?.broken("D01", `${this.name} is written to after a write has failed: ${what}`)
       const issuedAt = this.world.now
-      this.queue.push({ what, moment, issuedAt, apply, settle: (exit) => host.arrive(() => resume(exit)) })
+      this.queue.push({ what, moment, issuedAt, operations, apply, settle: (exit) => host.arrive(() => resume(exit)) })
       host.trap.pass(pointsOf[what].issued)
       if (moment !== null) host.trap.pass(`${moment} issued`)
       this.next()
@@ -175,8 +180,9 @@ export class SimDevice {
     this.next()
   }
 
-  /** Ends all faults that make writes fail. */
+  /** Ends all faults that make writes fail, and the limit of operations. */
   mend(): void {
+    this.throttle.operationsPerSecond = Number.POSITIVE_INFINITY
     this.faults.failNext = 0
     this.faults.refuses = false
   }
@@ -205,7 +211,8 @@ export class SimDevice {
     if (write === undefined) return
     this.busy = true
     const run = this.run
-    const delay = this.faults.minDelayMs + this.random.exponential(this.faults.meanDelayMs)
+    const delay = this.faults.minDelayMs + this.random.exponential(this.faults.meanDelayMs) +
+      this.throttle.reserve(this.world.now, write.operations)
     if (this.world.now + delay - write.issuedAt > stuckAfterMs) this.hung = true
     this.world.after(delay, () => {
       if (run !== this.run) return

@@ -93,6 +93,7 @@ export class SimDisk {
     const random = world.random.fork(`disk ${node}`)
     this.logDevice = new SimDevice(world, `${node} log`, random.fork("log"), observer)
     this.stateDevice = new SimDevice(world, `${node} state`, random.fork("state"), observer)
+    this.stateDevice.throttle = this.logDevice.throttle
     this.state = new SimState(world, node, this.stateDevice, (index) => this.termAt(index), observer)
     this.volume = new SimVolume(this, observer)
   }

@@ -143,7 +143,7 @@ export const nodeSettings = {
    */
   checkpointBytes: Setting.bytes(8 * MiB),
   /** The node stops if a log commit takes longer. If the store has its own limit, the lower one applies. */
-  commitTimeout: Setting.duration({ minimum: "100 millis", maximum: "10 minutes", default: "10 seconds" })
+  commitTimeout: Setting.duration({ minimum: "100 millis", maximum: "10 minutes", default: "5 minutes" })
 }
 
 /** The most voters that replicas can be told to keep. */

@@ -63,6 +63,8 @@ export interface Status {
   readonly backup?: BackupStatus | undefined
   /** Absent unless the node has the option `redis`. */
   readonly redis?: RedisStatus | undefined
+  /** Present while a disk is slow, has stalled or has failed. `problem` names the effect and the remedy. */
+  readonly disk?: { readonly state: "slow" | "stalled" | "failed"; readonly problem: string } | undefined
   /** Present for as long as the cluster can be rolled back. */
   readonly upgrade?: UpgradeStatus | undefined
 }
@@ -156,7 +158,7 @@ export interface Readiness {
   readonly leader: boolean
   /** The node has applied everything that was committed an election timeout ago, and is not receiving a snapshot. */
   readonly applied: boolean
-  /** The storage works and has free space. */
+  /** The storage works, has not stalled, and has free space. */
   readonly storage: boolean
   /** The node is not shutting down. */
   readonly open: boolean

@@ -62,9 +62,9 @@ const codeSettings = {
     expected: "a whole number from 65536 to 2^30"
   }),
   /**
-   * The node stops if a commit takes longer; large commits of the state get proportionally more time. Default: 10 s.
+   * The node stops if a commit takes longer; large commits of the state get proportionally more time. Default: 5 min.
    */
-  commitTimeout: Setting.duration({ minimum: 1, maximum: maxTimerMs, default: "10 seconds" })
+  commitTimeout: Setting.duration({ minimum: 1, maximum: maxTimerMs, default: "5 minutes" })
 }
 
 const settingsTable = { ...lmdbSettings, ...codeSettings }

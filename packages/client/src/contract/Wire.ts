@@ -264,6 +264,10 @@ export const ClusterJson = Schema.Struct({
   ready: Schema.optionalKey(ReadinessJson),
   /** Absent unless the node is a replica. */
   replica: Schema.optionalKey(ReplicaJson),
+  /** Present while a disk is slow, has stalled or has failed. */
+  disk: Schema.optionalKey(
+    Schema.Struct({ state: Schema.Literals(["slow", "stalled", "failed"]), problem: Schema.String })
+  ),
   /** Absent unless the node has a continuous backup. */
   backup: Schema.optionalKey(BackupJson),
   /** Absent unless the node serves Redis' protocol. */

@@ -127,7 +127,8 @@ const fields = {
   TimeoutNow: { term: Term },
   /**
    * A follower's links to the other members, sent twice in an election timeout. `version` is the version of its
-   * program, and `full` means that its disk reserve is reached. `withholdsMs`: for so many milliseconds of its own
+   * program, and `full` means that it can take no more load: its disk reserve is reached, it is behind in applying, or
+   * its disk is slow. `withholdsMs`: for so many milliseconds of its own
    * clock it grants no vote after contact with a leader, and after its own start, as leases need; absent if it does not
    * promise this. `watches`: its watches wait for entries, so it wants to be told of each commit at once.
    * `leaving`: it is closing, and wants to lose its vote first. `ephemeral`: once closed, it does not come back.

@@ -1,6 +1,6 @@
 /**
  * A node's tasks beside its role: reading entries that the state machine still needs, compacting the log, saving the
- * identity, sweeping deadlines and watching the disk's space. Each is a loop that posts its results as messages.
+ * identity, sweeping deadlines and watching the disk. Each is a loop that posts its results as messages.
  */
 import { Effect, Queue } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
@@ -12,6 +12,7 @@ import type { OpenTransport } from "../ports/Transport.ts"
 import type { NodeMessage, Persisted } from "../raft/roles/NodeMessage.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { sweepTimer } from "../raft/roles/Timers.ts"
+import { watchDisk } from "./DiskWatch.ts"
 import * as SpaceWatch from "./SpaceWatch.ts"
 
 /** The maximum size of entries read at once for the state machine, in bytes. */
@@ -101,6 +102,13 @@ export const make = Effect.fnUntraced(function*(
       state,
       identity,
       transport
-    ) => [readForApply, compact, keepIdentity(identity, transport), sweepTimer(state), space.run(state)]
+    ) => [
+      readForApply,
+      compact,
+      keepIdentity(identity, transport),
+      sweepTimer(state),
+      space.run(state),
+      watchDisk(state)
+    ]
   }
 })

@@ -55,11 +55,12 @@ export interface CommitSize {
   readonly quickMs: number
 }
 
-/** `persisted` is called synchronously after each commit, with its size. */
+/** `persisted` is called synchronously after each commit, with its size. So is `timed`, with its times. */
 export const make = Effect.fnUntraced(function*(
   commitTimeout: Duration.Duration,
   { quickMs, stepBytes }: CommitSize,
-  persisted: (message: Persisted, bytes: number) => void
+  persisted: (message: Persisted, bytes: number) => void,
+  timed: (beganAt: number, ms: number) => void
 ): Effect.fn.Return<Committer, never, LogStore> {
   const store = yield* LogStore
   const clock = yield* Clock.Clock
@@ -108,6 +109,7 @@ export const make = Effect.fnUntraced(function*(
         quickBytes = bytes * quickMs / Math.max(ms, 1)
         counters.seconds += ms / 1000
         counters.bytes += bytes
+        timed(began, ms)
         persisted(completion(waiting[to - 1]!.number, write), bytes)
         from = to
       }

@@ -82,7 +82,8 @@ export const make = Effect.fnUntraced(function*(
   const { log, machine, memberships } = yield* recoverState(found, settings.limits.logWindowBytes)
 
   const tasks = yield* BackgroundTasks.make(offer)
-  const committer = yield* Committer.make(settings.commitTimeout, commitSizeOf(settings), tasks.persisted)
+  const timed = (beganAt: number, ms: number): void => state.diskSpeed.noteCommit(beganAt, ms)
+  const committer = yield* Committer.make(settings.commitTimeout, commitSizeOf(settings), tasks.persisted, timed)
   const bytesPerSecond = settings.limits.snapshotBytesPerSecond
   const snapshots = yield* Snapshots.make({ offer, clusterId: () => state.clusterId, bytesPerSecond })
   const { roles, state, storeClock, watches }: Assembly = assemble({
@@ -113,8 +114,7 @@ export const make = Effect.fnUntraced(function*(
   const checkpointer = yield* Checkpointer.make({
     node: state,
     watches,
-    interval: settings.checkpointInterval,
-    bytes: settings.checkpointBytes,
+    settings,
     measureSpace: tasks.measureSpace(state),
     succeeded: () => offer({ _tag: "Checkpointed" })
   })

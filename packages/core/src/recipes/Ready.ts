@@ -27,7 +27,7 @@ const lacks: Readonly<Record<keyof Readiness, string>> = {
   member: "the node is not a member of a cluster",
   leader: "the cluster has no leader",
   applied: "the node is catching up",
-  storage: "the node's disk is full or has failed",
+  storage: "the node's disk is full, has stalled or has failed",
   voters: "a voter has to be replaced first"
 }
 

@@ -5,6 +5,7 @@ import type { StoreMetrics } from "../DistKvStatus.ts"
 import { findMember, needsLink } from "../domain/Membership.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
+import { readDiskStatus } from "../raft/disks/DiskStatus.ts"
 import { readUpgradeStatus } from "../raft/membership/Upgrade.ts"
 import { withoutNotes } from "../raft/notes/Notes.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
@@ -28,7 +29,7 @@ export const readiness = (node: NodeState, failed: boolean, closing: boolean): R
       : node.leader !== null && now - node.election.leaderContactAt < parts.electionTimeout,
     applied: node.receiving.progress === null && node.receiving.room.discardedFor === null &&
       parts.permit?.awaitsComparison !== true && backlog.isWithin(parts.electionTimeout, commit, applied, now),
-    storage: !failed && !node.diskSpace.isFull,
+    storage: !failed && !node.diskSpace.isFull && !node.diskSpeed.isStalled,
     open: !closing,
     member: node.ownMembership.refused === null && node.ownMembership.isCommittedMember(node.id),
     ...(node.replica !== null && { voters: hasPlace(node, node.replica) })
@@ -68,6 +69,12 @@ const describeUpgrade = (node: NodeState): Pick<Status, "upgrade"> => {
   return upgrade === null ? {} : { upgrade }
 }
 
+const describeDisk = (node: NodeState, failed: boolean): Pick<Status, "disk"> => {
+  if (failed) return { disk: { state: "failed", problem: "this node has stopped after a failure: its log says why" } }
+  const disk = readDiskStatus(node)
+  return disk === undefined ? {} : { disk }
+}
+
 export const readStatus = (
   node: NodeState,
   failed: boolean,
@@ -90,6 +97,7 @@ export const readStatus = (
   refused: node.ownMembership.refused,
   snapshot: node.receiving.progress,
   ...(node.replica !== null && { replica: readReplicaStatus(node, node.replica) }),
+  ...describeDisk(node, failed),
   ...describeUpgrade(node),
   ...(node.parts.permit !== undefined && { backup: node.parts.permit.readStatus() })
 })

@@ -151,6 +151,12 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
     return this.overlay.changes
   }
 
+  /** What the next checkpoint would hold. */
+  get unfrozen(): { readonly keys: number; readonly bytes: number; readonly entries: number } {
+    const { bytes, keys } = this.overlay.unfrozen
+    return { keys, bytes, entries: this.appliedIndex - this.frozenIndex }
+  }
+
   get isFrozen(): boolean {
     return this.overlay.isFrozen
   }

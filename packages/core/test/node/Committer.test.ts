@@ -61,7 +61,7 @@ const make = Effect.gen(function*() {
     spaceLeft: Effect.succeed(null)
   })
   const hand = new HandClock()
-  const committer = yield* Committer.make(limit, { stepBytes, quickMs: 300 }, (message) => persisted.push(message))
+  const committer = yield* Committer.make(limit, { stepBytes, quickMs: 300 }, (one) => persisted.push(one), () => {})
     .pipe(
       Effect.provideService(LogStore, store),
       Effect.provideService(Clock.Clock, hand.clock)

@@ -68,6 +68,8 @@ export interface Status {
   readonly snapshot?: SnapshotProgress | null | undefined
   /** Absent unless the node has `peers` or a secret. */
   readonly replica?: ReplicaStatus | undefined
+  /** Present while a disk is slow, has stalled or has failed. `problem` names the effect and the remedy. */
+  readonly disk?: { readonly state: "slow" | "stalled" | "failed"; readonly problem: string } | undefined
   /** Present for as long as the cluster can be rolled back. */
   readonly upgrade?: {
     /** The oldest version to which the cluster can return. */

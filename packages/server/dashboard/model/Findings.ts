@@ -107,7 +107,10 @@ function* ofCluster(cluster: Cluster, terms: Terms): Generator<Finding> {
   if (cluster.leader !== null && redisProblem !== null) {
     yield warn(`${cluster.nodeId} has a problem with Redis' keys`, "", redisProblem)
   }
-  if (ready?.storage === false) {
+  if (cluster.disk?.state === "slow") yield warn(`${nodeId} reports a slow disk`, "", cluster.disk.problem)
+  if (cluster.disk?.state === "stalled") {
+    yield bad(`The disk of ${nodeId} has stalled`, "Check its volume. The node goes on when the disk does.")
+  } else if (ready?.storage === false) {
     yield bad(`The disk of ${nodeId} is full or has failed`, "Free space on it, and read the node's log.")
   }
   if (ready?.applied === false && cluster.snapshot === undefined) {

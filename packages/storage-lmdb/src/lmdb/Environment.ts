@@ -5,7 +5,7 @@
  * no thread can start. It would commit a partial batch if its body threw, so everything is encoded and checked before.
  */
 import type { StorageFailed } from "@distkv/core"
-import { untrustedData } from "@distkv/core/internal"
+import { maxTimerMs, untrustedData } from "@distkv/core/internal"
 import { fileSystem, hideFromChildren, type ThreadFile } from "@distkv/files/internal"
 import type { Scope } from "effect"
 import { Effect } from "effect"
@@ -97,8 +97,12 @@ export class Batch {
   }
 }
 
-/** Extra time for each page of a commit on a slow disk, in milliseconds: a large commit must not count as stuck. */
-const slowestPageMs = 1
+/**
+ * LMDB does not tell a commit's progress, and a large one must not count as stuck. So it gets the timeout once more for
+ * every 10,000 pages, which by default allows 33 pages a second, and at least a millisecond for each.
+ */
+const findTimeoutMs = (commitTimeoutMs: number, { pages }: Batch): number =>
+  Math.min(maxTimerMs, Math.round(commitTimeoutMs + pages * Math.max(1, commitTimeoutMs / 10_000)))
 
 /** The pause after the thread could not start. */
 const retryMs = 10_000
@@ -193,7 +197,7 @@ export class Environment {
     }).then(() => {
       this.durableBytes = statSync(path).size
     })
-    await watched(name, committed, Math.round(commitTimeoutMs + batch.pages * slowestPageMs), failStop)
+    await watched(name, committed, findTimeoutMs(commitTimeoutMs, batch), failStop)
     ended?.()
   }
 

@@ -44,14 +44,17 @@ export class CatchingUp {
     this.promotion = promotion
   }
 
-  /** Called with every heartbeat. */
-  beat(): void {
+  /** Called with every heartbeat. `takeParked` takes the writes that have waited, before any new ones. */
+  beat(takeParked: () => void): void {
     const { laggards, replication } = this
+    const wasSlowed = this.slowdown !== null
     for (const id of laggards.keys()) if (!replication.progress.has(id)) laggards.delete(id)
     for (const [id, progress] of replication.progress) this.follow(id, progress)
     this.limiting = [...laggards.values()].filter(({ budget, id }) => budget.applies && this.isVoteWanted(id))
     this.slowdown = null
     this.spend(0)
+    if (wasSlowed) takeParked()
+    this.refuseLate()
   }
 
   /** A write of this size has entered the log. */
@@ -64,7 +67,7 @@ export class CatchingUp {
   }
 
   /** Refuses the writes that would wait too long. One that is logged at the last moment has an unknown outcome. */
-  refuseLate(): void {
+  private refuseLate(): void {
     if (this.slowdown === null) return
     const { now, writes } = this.node
     const { follower } = this.slowdown

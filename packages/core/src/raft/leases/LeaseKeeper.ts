@@ -319,7 +319,9 @@ export class LeaseKeeper {
    * New keys do not count, so that writers cannot outrun the expiry.
    */
   private get mayEndKeys(): boolean {
-    const { machine, parts } = this.node
+    const { diskSpeed, machine, parts } = this.node
+    // On a slow disk, a checkpoint that is full and has ended keys already takes no more of them.
+    if (diskSpeed.isCheckpointFull && machine.applied - machine.unfrozen.entries < this.expiryIndex) return false
     return machine.applied >= this.expiryIndex && machine.ends.netRemovedBytes <= parts.maxDirtyBytes / 4
   }
 
@@ -328,7 +330,8 @@ export class LeaseKeeper {
     if (machine.ends.timedCount === 0 || !this.mayEndKeys) return
     const ms = this.clock
     const interval = Math.min(logIntervalMs.longest, Math.max(logIntervalMs.shortest, this.loggedMs - this.beganMs))
-    if (machine.ends.nextEnd <= ms || ms - this.loggedMs >= interval) this.advance(ms, keysAtOnce)
+    const most = Math.min(keysAtOnce, Math.ceil(this.node.diskSpeed.limit))
+    if (machine.ends.nextEnd <= ms || ms - this.loggedMs >= interval) this.advance(ms, most)
   }
 
   private advance(ms: number, most: number): void {

@@ -255,7 +255,8 @@ export class Follower implements RoleBehaviour {
       links: node.parts.transport.links(),
       version: node.parts.version,
       // This is stricter than a leader's own limit: a new leader must not be close to giving up.
-      full: node.diskSpace.isFull || node.applying.isBehind(1),
+      // A learner leaves out its slow disk, because a slow voter is better than a missing one.
+      full: node.diskSpace.isFull || node.applying.isBehind(1) || (node.isVoter && node.diskSpeed.isSlow),
       ...(withholdsMs(node) > 0 ? { withholdsMs: Math.floor(withholdsMs(node)) } : {}),
       ...(node.parts.countDowntime && (features & feature.level) !== 0 ? { wallMs: node.parts.wallClock() } : {}),
       ...(node.now < this.starvedUntil && (features & feature.level) !== 0 ? { starved: true } : {}),

@@ -10,6 +10,7 @@ import type { Envelope } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { needsClock } from "../../store/Commands.ts"
 import { CatchingUp } from "../catchup/CatchingUp.ts"
+import { DiskPacing } from "../disks/DiskPacing.ts"
 import { LeaseKeeper } from "../leases/LeaseKeeper.ts"
 import type { StoreClock } from "../leases/StoreClock.ts"
 import { LeaderLog } from "../log/LeaderLog.ts"
@@ -43,6 +44,7 @@ export type ReadForPeer = (id: NodeId, from: LogIndex) => void
 
 export class Leader implements Leadership, RoleBehaviour {
   readonly departures: Departures
+  readonly disks: DiskPacing
   private readonly node: NodeState
   private readonly log: LeaderLog
   private readonly replication: Replication
@@ -70,6 +72,7 @@ export class Leader implements Leadership, RoleBehaviour {
     this.transfer = new LeadershipTransfer(node, this.replication)
     this.health = new LeaderHealth(node, this.replication, this.transfer, this.changes.promotion)
     this.catchingUp = new CatchingUp(node, this.replication, this.changes.promotion)
+    this.disks = new DiskPacing(node, this.changes.promotion)
     this.digestCheck = new StateDigestCheck(node)
     this.reporting = new Reporting(node, this.replication, this.changes.promotion)
     node.leadership = this
@@ -295,10 +298,10 @@ export class Leader implements Leadership, RoleBehaviour {
     if (request !== null && administer(node.id, request, { changes, leases, reporting, transfer })) this.takeParked()
   }
 
-  /** True if new writes must wait: for a successor, a follower, space or a turn, or because this node is leaving. */
+  /** True if new writes must wait: for a successor, a follower, disks or a turn, or because this node is leaving. */
   private get holdsWrites(): boolean {
     return this.transfer.isUnderWay || this.node.closing || this.changes.isLeaving || this.slowdown !== null ||
-      this.space.holdsWrites || this.leases.holdsCalls || this.log.intake.isSpent
+      this.space.holdsWrites || this.leases.holdsCalls || this.log.intake.isSpent || this.disks.holdsWrites
   }
 
   /** This node has lost its vote by a committed change. */
@@ -317,20 +320,13 @@ export class Leader implements Leadership, RoleBehaviour {
     this.leases.beat()
     this.changes.tick(this.mayChange)
     if (this.transfer.tick()) this.takeParked()
-    this.pace()
+    this.disks.beat()
+    this.catchingUp.beat(() => this.takeParked())
     this.space.update()
     this.health.offer()
     if (node.replica?.isLeaving === true) this.handOverBeforeClosing()
     if (!this.transfer.isUnderWay) this.log.history.cut()
     this.digestCheck.tick()
-  }
-
-  /** Takes the writes that have waited for a follower, before any new ones. */
-  private pace(): void {
-    const wasSlowed = this.slowdown !== null
-    this.catchingUp.beat()
-    if (wasSlowed) this.takeParked()
-    this.catchingUp.refuseLate()
   }
 
   /** The next leader takes this node's vote. If all voters close, this one stays the leader. */

@@ -11,8 +11,16 @@ import type { Replication } from "../log/Replication.ts"
 import type { LeadershipTransfer } from "../membership/LeadershipTransfer.ts"
 import type { PromotionCheck } from "../membership/PromotionCheck.ts"
 import { Pauses } from "../rules/Pauses.ts"
+import type { Progress } from "../rules/Progress.ts"
 import { isQuorum } from "../rules/Quorum.ts"
 import type { NodeState } from "./NodeState.ts"
+
+/** In election timeouts: a leader whose disk has slowed writes for this long looks for voters with faster disks. */
+const slowedTimeouts = 10
+/** In election timeouts: a snapshot keeps its sender in office until it has made no progress for this long, … */
+const snapshotTimeouts = 60
+/** … or until the sender's disk has been stuck for this much longer than otherwise. */
+const snapshotStuckTimeouts = 3
 
 export class LeaderHealth {
   /** Why this leader steps down or offers to; null if it does neither. */
@@ -33,6 +41,10 @@ export class LeaderHealth {
   private isLate = false
   /** After a pause of this process, the quorum has until then to answer. */
   private graceUntil = 0
+  /** When each follower last reported that it can take no more load. */
+  private readonly fullAt = new WeakMap<Progress, number>()
+  /** What the receivers of snapshots have acknowledged, and since when; null if there are none. */
+  private sending: { readonly bytes: number; readonly since: number } | null = null
 
   constructor(node: NodeState, replication: Replication, transfer: LeadershipTransfer, promotion: PromotionCheck) {
     this.node = node
@@ -78,8 +90,14 @@ export class LeaderHealth {
   /** A node is late if it still lacks entries that the log held half an election timeout ago. */
   private look(): void {
     const { due, node, replication } = this
-    this.isLate = node.durable.index < due
-    for (const progress of replication.progress.values()) progress.look(due, node.now)
+    this.isLate = node.durable.index < due && node.diskSpeed.checkpointLeftMs === 0
+    let bytes: number | null = null
+    for (const [id, progress] of replication.progress) {
+      progress.look(due, node.now)
+      if (this.promotion.reports.get(id)?.full !== false) this.fullAt.set(progress, node.now)
+      if (progress.state === "Snapshot" && this.isLive(id)) bytes = (bytes ?? 0) + progress.acknowledgedBytes
+    }
+    if (bytes !== this.sending?.bytes) this.sending = bytes === null ? null : { bytes, since: node.now }
     this.due = node.log.last
     this.lookedAt = node.now
   }
@@ -94,19 +112,20 @@ export class LeaderHealth {
     const everyone = () => true
     // A follower's first reports may predate its knowledge of the commit index.
     const isNew = node.now - this.since < 2 * electionTimeout
-    if (node.applying.isBehind() && !isNew) {
+    if (node.applying.isBehind() && !isNew && !this.sendsSnapshot) {
       return { text: "it is slow to apply committed entries", isBetterOff: everyone }
     }
     // Space that a snapshot holds comes back. A successor would have to begin that snapshot anew.
     if (node.diskSpace.isFull && node.space.room <= 0) {
       return { text: "free disk space is below the reserve", isBetterOff: everyone }
     }
+    // Sending is a load of its own, which a successor would have too, from the first byte on.
+    if (this.sendsSnapshot) return null
     if (pauses.areMany(node.now)) return { text: "its process keeps stalling", isBetterOff: this.hasCpuTime }
-    if (!this.isLate && !node.diskIsStuckFor(electionTimeout / 2)) return null
-    // A successor would wait for this disk too, and begin the snapshot anew.
-    const helps = (id: NodeId) => id !== node.id && replication.progress.get(id)?.state !== "Snapshot"
-    const sendsSnapshot = [...replication.progress.keys()].some((id) => !helps(id))
-    if (sendsSnapshot && !isQuorum(node.membership, helps)) return null
+    if (this.isSlowedByOwnDisk && isQuorum(node.membership, this.hasFastDisk)) {
+      return { text: "its disk is slower than those of the other voters", isBetterOff: this.hasFastDisk }
+    }
+    if (!this.isLate && !this.isLogStuckFor(electionTimeout / 2)) return null
     // Such a node has kept up for a while, and already holds entries that this disk lacks.
     const isBetterOff = (id: NodeId) =>
       this.hasCpuTime(id) && node.now - replication.lateAt(id) >= 2 * electionTimeout &&
@@ -114,20 +133,57 @@ export class LeaderHealth {
     return { text: "its log writes take more than half an election timeout", isBetterOff }
   }
 
+  private get sendsSnapshot(): boolean {
+    const { node, sending } = this
+    return sending !== null && node.now - sending.since < snapshotTimeouts * node.parts.electionTimeout
+  }
+
+  private get isSlowedByOwnDisk(): boolean {
+    const { diskSpeed, leadership, now, parts } = this.node
+    const slowedMs = now - (leadership?.disks.slowedSince ?? now)
+    return diskSpeed.isStalled || (diskSpeed.isSlow && slowedMs >= slowedTimeouts * parts.electionTimeout)
+  }
+
+  /** True for a follower that has long kept up with the same writes, and has not reported a slow disk meanwhile. */
+  private readonly hasFastDisk = (id: NodeId): boolean => {
+    const { node, replication } = this
+    const progress = replication.progress.get(id)
+    if (progress === undefined || !this.isLive(id)) return false
+    const troubledAt = Math.max(progress.lateAt, this.fullAt.get(progress) ?? this.since)
+    return node.now - troubledAt >= slowedTimeouts * node.parts.electionTimeout
+  }
+
+  /** The wait behind a checkpoint does not count, since followers with equal disks have theirs at other times. */
+  private isLogStuckFor(ms: number): boolean {
+    return this.node.diskIsStuckFor(ms) && this.node.diskSpeed.checkpointLeftMs === 0
+  }
+
+  private readonly isLive = (id: NodeId): boolean => {
+    const { cpu, electionTimeout } = this.node.parts
+    return this.replication.isLive(id, electionTimeout + cpu.graceMs)
+  }
+
   /** Under overload, replicas with equal limits are all short of CPU time, and none would lead better. */
   private readonly hasCpuTime = (id: NodeId): boolean => this.promotion.reports.get(id)?.starved !== true
 
   private hasLostQuorum(): boolean {
-    const { cpu, electionTimeout } = this.node.parts
-    return this.node.now >= this.graceUntil &&
-      !isQuorum(this.node.membership, (id) => this.replication.isLive(id, electionTimeout + cpu.graceMs))
+    return this.node.now >= this.graceUntil && !isQuorum(this.node.membership, this.isLive)
   }
 
-  /** A leader with a hanging disk must not keep its followers from electing another one. */
+  /**
+   * A leader with a hanging disk must not keep its followers from electing another one. If their disks hang too, they
+   * could elect none, and this one can still serve reads and renew leases.
+   */
   private diskIsStuck(): boolean {
     const { node, replication } = this
     // After a pause of the process, the end of the write may still be unread.
     if (node.now < this.graceUntil) return false
-    return replication.progress.size > 0 && node.diskIsStuckFor(1.5 * node.parts.electionTimeout)
+    const { electionTimeout } = node.parts
+    if (!this.isLogStuckFor((1.5 + (this.sendsSnapshot ? snapshotStuckTimeouts : 0)) * electionTimeout)) return false
+    // A voter that does not answer this node may still reach the others.
+    return isQuorum(node.membership, (id) => {
+      const progress = replication.progress.get(id)
+      return progress !== undefined && (!this.isLive(id) || node.now - progress.stalledAt >= 2 * electionTimeout)
+    })
   }
 }

@@ -28,6 +28,8 @@ export interface Witness {
 }
 
 export interface Leadership {
+  /** See `DiskPacing`. */
+  readonly disks: { readonly slowedSince: number | null }
   readonly departures: DepartureView
   readonly progress: ReadonlyMap<NodeId, FollowerView>
   /** No other node can lead before this time (milliseconds, monotonic); negative infinity if that is not known. */

@@ -24,6 +24,7 @@ import type { DurableClaim } from "../../ports/Transport.ts"
 import { decodeCommand } from "../../store/Commands.ts"
 import { RecentRevisions } from "../../store/keys/RecentRevisions.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
+import { DiskSpeed } from "../disks/DiskSpeed.ts"
 import type { Permit } from "../leases/Permit.ts"
 import { Backlog } from "../log/Backlog.ts"
 import { Durability, type Durable } from "../log/Durability.ts"
@@ -139,6 +140,7 @@ export class NodeState {
   closing = false
   diskSpace: DiskSpace = unmeasured
   readonly space = new OwnSpace(this)
+  readonly diskSpeed = new DiskSpeed(this)
   /** Null unless this node leads. */
   /** The levels that followers have reported to this node since it last became the leader. */
   readonly reportedLevels = new Map<NodeId, number>()

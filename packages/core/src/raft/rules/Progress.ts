@@ -50,6 +50,9 @@ export class Progress {
   lateAt: number
   /** Since when it has been behind at every check; null if it keeps up. */
   lateSince: number | null = null
+  /** When it was last found to be behind, and no further than at the check before. */
+  stalledAt = Number.NEGATIVE_INFINITY
+  private lookedMatch = 0 as LogIndex
   /** Entries from `next` are being read from the log store for this follower. */
   reading = false
   /** The commit index of the last append that went out, and the highest index that the follower waits to hear of. */
@@ -83,6 +86,8 @@ export class Progress {
 
   /** Checks at `now` if it has all entries up to `due`. */
   look(due: LogIndex, now: number): void {
+    if (this.match < due && this.match === this.lookedMatch) this.stalledAt = now
+    this.lookedMatch = this.match
     if (this.match >= due) {
       this.lateSince = null
       return

@@ -117,6 +117,11 @@ export class Overlay {
     return this.active.events.length + (this.frozen?.events.length ?? 0)
   }
 
+  /** The keys and bytes of the changes since the last `freeze`. */
+  get unfrozen(): { readonly keys: number; readonly bytes: number } {
+    return this.active
+  }
+
   get isFrozen(): boolean {
     return this.frozen !== null
   }

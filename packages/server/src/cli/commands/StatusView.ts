@@ -118,6 +118,9 @@ const changeLines = ({ replica }: ClusterJson): ReadonlyArray<string> =>
     ])
   ]
 
+const diskLines = ({ disk }: ClusterJson): ReadonlyArray<string> =>
+  disk === undefined ? [] : [`disk      ${styled(disk.state === "slow" ? "yellow" : "red", escapeField(disk.problem))}`]
+
 const backupLines = ({ backup }: ClusterJson): ReadonlyArray<string> => {
   if (backup === undefined) return []
   const { ageMs, problem, revision, url } = backup
@@ -166,6 +169,7 @@ export const statusLines = (cluster: ClusterJson): ReadonlyArray<string> => [
     cluster.leader === null ? styled("red", "none known") : styled("green", cluster.leader)
   }, term ${cluster.term}`,
   `log       committed ${cluster.commit}, applied ${cluster.applied}`,
+  ...diskLines(cluster),
   ...snapshots(cluster),
   ...replicaLines(cluster),
   ...backupLines(cluster),

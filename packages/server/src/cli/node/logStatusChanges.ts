@@ -42,15 +42,17 @@ export const logStatusChanges: Effect.Effect<never, Shutdown, DistKv> = Effect.g
     refused = rolledBack
     const now = describeLeadership(status)
     if (now !== null && now !== leadership) yield* Effect.logInfo(now)
-    if (hasSpace && !status.ready.storage) {
+    // A stalled or failed disk is not ready either, which says nothing about its space. The node logs those itself.
+    const hadSpace = hasSpace
+    if (status.disk === undefined || status.disk.state === "slow") hasSpace = status.ready.storage
+    if (hadSpace && !hasSpace) {
       yield* Effect.logWarning(
         "free disk space is below the reserve, or the quota is reached: this node hands over leadership if it can, " +
           "else it accepts only deletes"
       )
     }
-    if (!hasSpace && status.ready.storage) yield* Effect.logInfo("free disk space is above the reserve again")
+    if (!hadSpace && hasSpace) yield* Effect.logInfo("free disk space is above the reserve again")
     leadership = now
-    hasSpace = status.ready.storage
     yield* Effect.raceFirst(Effect.andThen(changed, Effect.sleep(settling)), Effect.sleep(interval))
   }
 })

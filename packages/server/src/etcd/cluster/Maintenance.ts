@@ -13,11 +13,12 @@ type Alarm = "NOSPACE" | "CORRUPT"
 
 /** An alarm is not stored. It lasts as long as its cause. */
 const findAlarm = (
-  { ready }: NodeStatus,
+  { disk, ready }: NodeStatus,
   { diskAvailableBytes, quotaBytes, stateUsedBytes }: NodeMetrics
 ): Alarm | null => {
   if (ready.storage) return null
-  return (diskAvailableBytes ?? 1) <= 0 || (stateUsedBytes ?? 0) >= (quotaBytes ?? Infinity) ? "NOSPACE" : "CORRUPT"
+  if ((diskAvailableBytes ?? 1) <= 0 || (stateUsedBytes ?? 0) >= (quotaBytes ?? Infinity)) return "NOSPACE"
+  return disk?.state === "stalled" ? null : "CORRUPT"
 }
 
 const readStatus = Effect.fnUntraced(function*({ backend: { kv }, node }: Call<"StatusResponse">) {

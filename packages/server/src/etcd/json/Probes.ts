@@ -13,10 +13,12 @@ const version = jsonAnswer(
 
 /** In etcd's words, if it has any. */
 const findIllness = Effect.fnUntraced(function*({ state, status }: Shared, query: URLSearchParams) {
-  const { ready } = yield* status
+  const { disk, ready } = yield* status
   if (state.draining || state.stopped || !ready.open) return "SERVER STOPPED"
-  if (!ready.storage && !query.getAll("exclude").includes("NOSPACE")) return "ALARM NOSPACE"
+  const isStalled = disk?.state === "stalled"
+  if (!ready.storage && !isStalled && !query.getAll("exclude").includes("NOSPACE")) return "ALARM NOSPACE"
   if (query.get("serializable") === "true") return null
+  if (isStalled) return "DISK STALLED"
   if (!ready.leader) return "RAFT NO LEADER"
   return ready.applied ? null : "RAFT BEHIND"
 }, Effect.orElseSucceed(() => "SERVER STOPPED"))

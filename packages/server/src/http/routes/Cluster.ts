@@ -62,6 +62,7 @@ export const clusterJson = (status: Status, encryption: EncryptionJson | null): 
   ...(status.replica === undefined ? {} : { replica: status.replica }),
   ...(status.backup === undefined ? {} : { backup: status.backup }),
   ...(status.redis === undefined ? {} : { redis: status.redis }),
+  ...(status.disk === undefined ? {} : { disk: status.disk }),
   ...(status.upgrade === undefined ? {} : { upgrade: status.upgrade }),
   members: status.members.map((member) => memberJson(status, member))
 })

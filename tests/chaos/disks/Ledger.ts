@@ -39,6 +39,8 @@ export class Ledger {
     const problems: Array<string> = []
     const missing = new Set(this.changes.keys())
     for await (const { key, value } of entries) {
+      // A node that serves Redis keeps its journal there.
+      if (key.startsWith("redis/")) continue
       missing.delete(key)
       if (this.listAllowed(key, since).some((label) => label !== null && makeValue(label).equals(value))) continue
       problems.push(`${key} must not hold "${Buffer.from(value.subarray(0, 32)).toString()}…"`)

@@ -1,30 +1,21 @@
 /** The scenarios of `npm run chaos -- disks`. */
 import { maximum, until } from "@distkv/harness"
 import { setTimeout as sleep } from "node:timers/promises"
-import { atLeast, atMost, type Figure, info } from "../run/Report.ts"
+import { atLeast, atMost, info } from "../run/Report.ts"
 import { secondsSince } from "../sandbox/Sandbox.ts"
 import { fillUp, playFilling } from "./Filling.ts"
-import { patienceMs, type Trial } from "./Trial.ts"
+import { playStalled, playStarved, playThrottled } from "./SlowScenarios.ts"
+import { type Layout, patienceMs, type Trial } from "./Trial.ts"
 import { MiB, readFreeBytes } from "./Volumes.ts"
-import { type Tally, underWrites } from "./Writers.ts"
+import { judgeWrites, underWrites } from "./Writers.ts"
 
-export interface Scenario {
+export interface Scenario extends Layout {
   readonly description: string
   readonly volumeMiB: number
-  /** The index of the node that is far from the others. */
-  readonly distant: number | null
   readonly run: (trial: Trial) => Promise<void>
 }
 
 const largeBytes = 256 * 1024
-
-const judgeWrites = (name: string, tally: Tally, allowed?: string): ReadonlyArray<Figure> => [
-  atLeast(name, tally.get("ok") ?? 0, 1, ""),
-  ...[...tally].filter(([end]) => end !== "ok")
-    .map(([end, count]) =>
-      end === allowed ? info(`${name}: ${end}`, count, "") : atMost(`${name}: ${end}`, count, 0, "")
-    )
-]
 
 /** Runs a step under small writes, none of which may fail. */
 const underSmallWrites = async (trial: Trial, name: string, body: () => Promise<unknown>): Promise<void> => {
@@ -97,6 +88,8 @@ const playDistant = async (trial: Trial): Promise<void> => {
   figures.push(...judgeWrites("writes", tally, "Overloaded"))
 }
 
+const onDevices = { volumeMiB: 4096, distant: null, hasDevices: true } as const
+
 export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario>([
   ["filling", {
     description: "volumes of 320 MiB are filled and emptied, with a distant follower, backups and kills",
@@ -115,5 +108,23 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
     volumeMiB: 4096,
     distant: 3,
     run: playDistant
+  }],
+  ["throttled-one", {
+    description: "a single node on a disk of 120 IOPS takes 150 random changes a second among 40,000 keys",
+    ...onDevices,
+    voters: 1,
+    run: playThrottled
+  }],
+  ["throttled", { description: "the same with three nodes", ...onDevices, run: playThrottled }],
+  ["stalled", {
+    description: "all disks stall for 25 s under Redis clients; then one reports an I/O error",
+    ...onDevices,
+    flags: ["--redis", "127.0.0.1:0"],
+    run: playStalled
+  }],
+  ["starved", {
+    description: "a node joins a store of 200 MiB while each has a quarter of a core",
+    ...onDevices,
+    run: playStarved
   }]
 ])

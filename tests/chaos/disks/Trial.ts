@@ -1,4 +1,4 @@
-/** Three nodes and a spare one on small volumes, with a client. A node that ends by itself fails the trial at once. */
+/** Voters and a spare node on small volumes, with a client. A node that ends by itself fails the trial at once. */
 import { end, launchNode, programFile, readOutput, system, until, Violation } from "@distkv/harness"
 import { connect, type DistKv } from "distkv/promises"
 import { readFileSync, rmSync } from "node:fs"
@@ -10,6 +10,7 @@ import { readMetrics } from "../cluster/Metrics.ts"
 import { mountSmall } from "../faults/Disks.ts"
 import { atLeast, type Figure, info } from "../run/Report.ts"
 import { secondsSince } from "../sandbox/Sandbox.ts"
+import { mountDevice } from "./Throttles.ts"
 import { MiB, Volumes } from "./Volumes.ts"
 import { Writers } from "./Writers.ts"
 
@@ -23,11 +24,23 @@ export interface TrialSetup {
   readonly writers: number
   readonly rounds: number
   readonly electionTimeoutMs: number
+  readonly iops: number
+  readonly seconds: number
+}
+
+export interface Layout {
+  /** The index of the node that is far from the others. */
+  readonly distant: number | null
+  /** Default: 3. */
+  readonly voters?: number
+  /** The volumes are block devices, instead of file systems in memory. */
+  readonly hasDevices?: boolean
+  /** Further flags of `distkv start`. */
+  readonly flags?: ReadonlyArray<string>
 }
 
 /** The sandbox has a network of its own. */
 const firstHttpPort = 11_001
-const indexes = [0, 1, 2, 3]
 export const patienceMs = 240_000
 
 export class Trial {
@@ -48,14 +61,16 @@ export class Trial {
     this.kv = kv
     this.writers = new Writers(kv)
     this.volumes = new Volumes(cluster.nodes, setup.reserveMiB * MiB)
-    this.running = new Set(cluster.nodes.slice(0, 3))
+    this.running = new Set(cluster.nodes.slice(0, -1))
   }
 
-  /** The node with the index `distant` is far from the others. */
-  static async start(setup: TrialSetup, distant: number | null, fail: (error: unknown) => void): Promise<Trial> {
+  static async start(setup: TrialSetup, layout: Layout, fail: (error: unknown) => void): Promise<Trial> {
     const { directory, electionTimeoutMs, reserveMiB, roundTripMs, volumeMiB } = setup
+    const { distant, flags = [], hasDevices = false, voters = 3 } = layout
+    const indexes = Array.from({ length: voters + 1 }, (_, index) => index)
+    const mount = hasDevices ? mountDevice : mountSmall
     system("ip", "link", "set", "lo", "up")
-    for (const index of indexes) mountSmall(join(directory, `n${index + 1}`), volumeMiB)
+    for (const index of indexes) mount(join(directory, `n${index + 1}`), volumeMiB)
     const cluster = await Cluster.start({
       directory,
       nodes: indexes.length,
@@ -65,7 +80,7 @@ export class Trial {
       electionTimeoutMs,
       heartbeatMs: Math.min(100, electionTimeoutMs / 5),
       firstHttpPort,
-      flags: ["--disk-reserve", `${reserveMiB}MiB`],
+      flags: ["--disk-reserve", `${reserveMiB}MiB`, ...flags],
       env: { NODE_OPTIONS: `--import ${new URL("commit-probe.mjs", import.meta.url).href}` }
     })
     const endpoints = indexes.map((index) => `http://127.0.0.1:${firstHttpPort + index}`)

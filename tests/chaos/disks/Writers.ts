@@ -2,10 +2,20 @@
 import { until } from "@distkv/harness"
 import { type DistKv, DistKvError } from "distkv/promises"
 import { setTimeout as sleep } from "node:timers/promises"
+import { atLeast, atMost, type Figure, info } from "../run/Report.ts"
 import { Ledger } from "./Ledger.ts"
 
 /** How many writes have ended in each way: "ok", or the code of an error. */
 export type Tally = Map<string, number>
+
+/** Some writes must have succeeded, and the others must have ended with the `allowed` code. */
+export const judgeWrites = (name: string, tally: Tally, allowed?: string): ReadonlyArray<Figure> => [
+  atLeast(name, tally.get("ok") ?? 0, 1, ""),
+  ...[...tally].filter(([end]) => end !== "ok")
+    .map(([end, count]) =>
+      end === allowed ? info(`${name}: ${end}`, count, "") : atMost(`${name}: ${end}`, count, 0, "")
+    )
+]
 
 export class Writers {
   readonly ledger: Ledger = new Ledger()

@@ -1,4 +1,4 @@
-/** `npm run chaos -- disks`: a cluster heals on volumes that its own data fill. */
+/** `npm run chaos -- disks`: a cluster heals on volumes that its own data fill, and goes on with slow ones. */
 import { join } from "node:path"
 import { canTrace } from "../faults/Injection.ts"
 import { parsePositive, readOwnOptions, UsageError } from "../run/Options.ts"
@@ -15,6 +15,8 @@ const help = `usage: npm run chaos -- disks [options]
   --rounds N       of filling (default 4)
   --state MIB      the size of the values in distant (default 256)
   --writers N      in distant (default 16)
+  --iops N         of the disks in throttled (default 120)
+  --seconds N      of throttled (default 300)
   --seed N         the seed of sizes and kills; printed at the start
   --election-timeout MS  default 1000
 ${describeSeries(scenarios)}`
@@ -27,6 +29,8 @@ const options = {
   rounds: { type: "string", default: "4" },
   state: { type: "string", default: "256" },
   writers: { type: "string", default: "16" },
+  iops: { type: "string", default: "120" },
+  seconds: { type: "string", default: "300" },
   seed: { type: "string" },
   "election-timeout": { type: "string", default: "1000" }
 } as const
@@ -36,7 +40,8 @@ export const disks = async (args: ReadonlyArray<string>): Promise<void> => {
   if (values === undefined) return
   const read = (name: Exclude<keyof typeof options, keyof typeof seriesOptions>, otherwise?: number): number =>
     parsePositive(values[name] ?? otherwise?.toString(), name)
-  if ((values.only?.includes("filling") ?? true) && !canTrace()) throw new UsageError("filling needs strace")
+  const traced = ["filling", "stalled"].find((name) => values.only?.includes(name) ?? true)
+  if (traced !== undefined && !canTrace()) throw new UsageError(`${traced} needs strace`)
   const seed = read("seed", 1 + Math.floor(Math.random() * 2 ** 30))
   console.log(`seed ${seed}`)
   await runSeries("disks", scenarios, values, async (chosen, directory) => {
@@ -51,6 +56,8 @@ export const disks = async (args: ReadonlyArray<string>): Promise<void> => {
         stateMiB: read("state"),
         roundTripMs: read("round-trip"),
         writers: read("writers"),
+        iops: read("iops"),
+        seconds: read("seconds"),
         rounds: read("rounds"),
         electionTimeoutMs: read("election-timeout")
       }

@@ -9,7 +9,7 @@ await play(scenarios, 60 * 60_000, (scenario, setup: TrialSetup, fail) => {
   let started: Trial | undefined
   return {
     run: async () => {
-      const trial = started = await Trial.start(setup, scenario.distant, fail)
+      const trial = started = await Trial.start(setup, scenario, fail)
       await scenario.run(trial)
       await trial.step("the audit", () => trial.audit())
     },

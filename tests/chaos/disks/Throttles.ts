@@ -1,0 +1,60 @@
+/** Block devices of a scenario's own, and the kernel's limits on them and on a node's CPU time. */
+import { atExit, pidOf, system } from "@distkv/harness"
+import { existsSync, mkdirSync, readFileSync, rmdirSync, rmSync, writeFileSync } from "node:fs"
+import { join } from "node:path"
+import type { ChaosNode } from "../cluster/ChaosNode.ts"
+
+/** Mounts ext4 on a loop device, which the kernel removes with the sandbox. */
+export const mountDevice = (directory: string, mebibytes: number): void => {
+  const image = `${directory}.image`
+  mkdirSync(directory, { recursive: true })
+  system("mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_journal_init=1", image, `${mebibytes}m`)
+  system("mount", "-n", "-o", "loop,noinit_itable", image, directory)
+  rmSync(image)
+  rmdirSync(join(directory, "lost+found"))
+}
+
+/** Makes all writes to the node's device wait, until the returned function is called. */
+export const stallDevice = ({ directory }: ChaosNode): () => void => {
+  findDevice(directory)
+  system("fsfreeze", "--freeze", directory)
+  return atExit(() => void system("fsfreeze", "--unfreeze", directory))
+}
+
+/** The number of the loop device at `directory`. It throws for all others, which may belong to the machine. */
+const findDevice = (directory: string): string => {
+  const device = system("findmnt", "--noheadings", "--output", "MAJ:MIN", "--mountpoint", directory).trim()
+  if (!device.startsWith("7:")) throw new Error(`${directory} is not on a loop device`)
+  return device
+}
+
+type Limit = readonly [file: string, text: string]
+
+/** Moves a running node into a new cgroup, of version 1 if the machine has that. The returned function undoes it. */
+const limit = (node: ChaosNode, controller: string, legacy: Limit, unified: Limit): () => void => {
+  const isLegacy = existsSync(`/sys/fs/cgroup/${controller}/cgroup.procs`)
+  const own = new RegExp(isLegacy ? `^\\d+:[^:]*\\b${controller}\\b[^:]*:(.*)$` : "^0::(.*)$", "m")
+  const path = own.exec(readFileSync("/proc/self/cgroup", "utf8"))![1]!
+  const parent = join("/sys/fs/cgroup", isLegacy ? controller : "", path)
+  const group = join(parent, `distkv-${crypto.randomUUID()}`)
+  mkdirSync(group)
+  const undo = atExit(() => {
+    for (const pid of readFileSync(join(group, "cgroup.procs"), "utf8").match(/\d+/g) ?? []) {
+      writeFileSync(join(parent, "cgroup.procs"), pid)
+    }
+    rmdirSync(group)
+  })
+  const [file, text] = isLegacy ? legacy : unified
+  writeFileSync(join(group, file), text)
+  writeFileSync(join(group, "cgroup.procs"), String(pidOf(node.process!)))
+  return undo
+}
+
+export const limitWrites = (node: ChaosNode, perSecond: number): () => void => {
+  const device = findDevice(node.directory)
+  const legacy: Limit = ["blkio.throttle.write_iops_device", `${device} ${perSecond}`]
+  return limit(node, "blkio", legacy, ["io.max", `${device} wiops=${perSecond}`])
+}
+
+export const limitCpu = (node: ChaosNode, cores: number): () => void =>
+  limit(node, "cpu", ["cpu.cfs_quota_us", `${cores * 100_000}`], ["cpu.max", `${cores * 100_000} 100000`])

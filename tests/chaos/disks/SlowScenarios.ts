@@ -8,7 +8,7 @@ import { inject } from "../faults/Injection.ts"
 import { atLeast, atMost, info } from "../run/Report.ts"
 import { secondsSince } from "../sandbox/Sandbox.ts"
 import { StrictClient } from "../service/RedisClient.ts"
-import { limitCpu, limitWrites, stallDevice } from "./Throttles.ts"
+import { freezeFiles, limitCpu, limitWrites, stallDevice } from "./Throttles.ts"
 import { patienceMs, type Trial } from "./Trial.ts"
 import { judgeWrites, type Tally, underWrites } from "./Writers.ts"
 
@@ -123,6 +123,10 @@ export const playStalled = async (trial: Trial): Promise<void> => {
         if (disk?.state !== "stalled" || status !== 503) problems.push(`${node.id} does not report its stall`)
       }
       for (const resume of stalls) resume()
+    })
+    await awaitReplies()
+    await trial.step("all file systems are frozen", async () => {
+      for (const resume of await sleep(15_000, nodes.map(freezeFiles))) resume()
     })
     await awaitReplies()
   })

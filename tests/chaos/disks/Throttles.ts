@@ -5,8 +5,7 @@ import { join } from "node:path"
 import type { ChaosNode } from "../cluster/ChaosNode.ts"
 
 /** Mounts ext4 on a loop device, which the kernel removes with the sandbox. */
-export const mountDevice = (directory: string, mebibytes: number): void => {
-  const image = `${directory}.image`
+const mountImage = (image: string, directory: string, mebibytes: number): void => {
   mkdirSync(directory, { recursive: true })
   system("mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_journal_init=1", image, `${mebibytes}m`)
   system("mount", "-n", "-o", "loop,noinit_itable", image, directory)
@@ -14,8 +13,19 @@ export const mountDevice = (directory: string, mebibytes: number): void => {
   rmdirSync(join(directory, "lost+found"))
 }
 
-/** Makes all writes to the node's device wait, until the returned function is called. */
-export const stallDevice = ({ directory }: ChaosNode): () => void => {
+/** Mounts a device whose blocks lie in a file system of their own, so that freezing that one stalls the device. */
+export const mountDevice = (directory: string, mebibytes: number): void => {
+  mountImage(`${directory}.image`, `${directory}.backing`, 2 * mebibytes)
+  mountImage(join(`${directory}.backing`, "image"), directory, mebibytes)
+}
+
+/** The node's device completes no write until the returned function is called. */
+export const stallDevice = ({ directory }: ChaosNode): () => void => freeze(`${directory}.backing`)
+
+/** As for a snapshot of a volume. That also blocks the node's reads, because LMDB notes its readers in a file. */
+export const freezeFiles = ({ directory }: ChaosNode): () => void => freeze(directory)
+
+const freeze = (directory: string): () => void => {
   findDevice(directory)
   system("fsfreeze", "--freeze", directory)
   return atExit(() => void system("fsfreeze", "--unfreeze", directory))

@@ -320,8 +320,9 @@ export class LeaseKeeper {
    */
   private get mayEndKeys(): boolean {
     const { diskSpeed, machine, parts } = this.node
-    // On a slow disk, a checkpoint that is full and has ended keys already takes no more of them.
-    if (diskSpeed.isCheckpointFull && machine.applied - machine.unfrozen.entries < this.expiryIndex) return false
+    // On a slow disk, a checkpoint that is full and has ended keys already takes no more, unless calls wait for them.
+    const isFull = diskSpeed.isCheckpointFull && machine.applied - machine.unfrozen.entries < this.expiryIndex
+    if (isFull && !this.holdsCalls) return false
     return machine.applied >= this.expiryIndex && machine.ends.netRemovedBytes <= parts.maxDirtyBytes / 4
   }
 
@@ -330,11 +331,11 @@ export class LeaseKeeper {
     if (machine.ends.timedCount === 0 || !this.mayEndKeys) return
     const ms = this.clock
     const interval = Math.min(logIntervalMs.longest, Math.max(logIntervalMs.shortest, this.loggedMs - this.beganMs))
-    const most = Math.min(keysAtOnce, Math.ceil(this.node.diskSpeed.limit))
-    if (machine.ends.nextEnd <= ms || ms - this.loggedMs >= interval) this.advance(ms, most)
+    if (machine.ends.nextEnd <= ms || ms - this.loggedMs >= interval) this.advance(ms, keysAtOnce)
   }
 
-  private advance(ms: number, most: number): void {
+  private advance(ms: number, keys: number): void {
+    const most = Math.min(keys, Math.ceil(this.node.diskSpeed.limit))
     const index = this.log.add({ _tag: "AdvanceClock", term: this.node.term, ms, most })
     if (most > 0) this.expiryIndex = index
     this.loggedMs = ms

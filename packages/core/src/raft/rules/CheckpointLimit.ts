@@ -11,7 +11,7 @@ export const targetWaitMs = 500
 /** Every checkpoint writes about a dozen pages of its own, so smaller ones would gain little. */
 const minSize = 32
 /** A disk that writes more within the target needs no limit. */
-const maxSize = 8192
+const maxSize = 2048
 
 export interface CheckpointTiming {
   readonly size: number
@@ -27,6 +27,8 @@ export const nextLimit = (limit: number, timing: CheckpointTiming, longestMs: nu
   const { allowanceMs, ms, size, waitMs } = timing
   const targetMs = targetWaitMs + allowanceMs
   const load = Math.max(waitMs / targetMs, ms / (longestMs + allowanceMs))
+  // If a tiny checkpoint takes long, the disk has stalled, which says nothing about its speed.
+  if (limit === Number.POSITIVE_INFINITY && (load <= 1 || size < minSize)) return limit
   // Without a wait, the log may just have been idle. Then only the duration can show that more would fit.
   const fitting = load > 0.5 ? size / load : Math.max(limit, size * targetMs / Math.max(ms, 1))
   // It grows in steps, because many volumes let a short burst pass at full speed.

@@ -1,7 +1,7 @@
 /** The scenarios of `npm run chaos -- disks`. */
 import { maximum, until } from "@distkv/harness"
 import { setTimeout as sleep } from "node:timers/promises"
-import { atLeast, atMost, info } from "../run/Report.ts"
+import { atLeast, info } from "../run/Report.ts"
 import { secondsSince } from "../sandbox/Sandbox.ts"
 import { fillUp, playFilling } from "./Filling.ts"
 import { playStalled, playStarved, playThrottled } from "./SlowScenarios.ts"

@@ -204,7 +204,8 @@ export class SimState {
           history: this.keepsPast ? [...checkpoint.history] : Array.from(checkpoint.history, firstReleaseEvent),
           sessions: checkpoint.sessions.map((row) => ({ ...row, bytes: row.bytes?.slice() ?? null }))
         }
-        return Effect.suspend(() => this.device.write("checkpoint", () => this.apply(copy), null, 8 + copy.rows.size))
+        const pages = 8 + [...copy.rows].length
+        return Effect.suspend(() => this.device.write("checkpoint", () => this.apply(copy), null, pages))
       },
       getUnsafe: (key) => this.get(key),
       metadataUnsafe: (key) => this.keepsPast ? metadataOf(this.get(key)) : this.get(key),

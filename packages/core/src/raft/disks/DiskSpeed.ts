@@ -11,6 +11,8 @@ const slowestWriteMs = 10
 const slowWriteMs = 0.5
 /** If log commits usually take longer, a limit of operations may be the cause. In milliseconds. */
 const slowSyncMs = 2
+/** From this size on, a checkpoint follows large log commits, whose duration says little about small ones. */
+const bulkSize = 1000
 /** A disk counts as slow for this long after its last slow checkpoint, unless a fast one follows. */
 const rememberedMs = 30_000
 
@@ -32,6 +34,8 @@ export class DiskSpeed {
   private readonly node: NodeState
   /** The usual duration of a log commit while no checkpoint runs. */
   private syncMs = 0
+  /** A duration at which a checkpoint was quick all the same, as on a distant disk or under a busy event loop. */
+  private harmlessSyncMs = 0
   private sizePerEntry = 1
   /** The total duration of the latest run of slow checkpoints, and when the last one ended. */
   private slowMs = 0
@@ -64,7 +68,7 @@ export class DiskSpeed {
 
   /** False if the log's syncs suggest a slow disk, on which more changes would make the next checkpoint too long. */
   get mayPostponeCheckpoint(): boolean {
-    return this.syncMs < slowSyncMs || this.size * this.syncMs < targetWaitMs
+    return this.syncMs < Math.max(slowSyncMs, 2 * this.harmlessSyncMs) || this.size * this.syncMs < targetWaitMs
   }
 
   /** True if the latest checkpoints were slow, and took a second together. */
@@ -106,6 +110,9 @@ export class DiskSpeed {
     this.limit = nextLimit(this.limit, { ...ended, allowanceMs: 4 * this.syncMs + cpu.graceMs }, longestMs)
     this.sizePerEntry = Math.max(1, ended.size / ended.entries)
     this.slowMs = this.isSlowOne(ended) ? this.slowMs + ended.ms : 0
+    const isQuick = ended.ms < targetWaitMs / 5 && ended.size * this.syncMs >= targetWaitMs
+    if (isQuick && ended.size < bulkSize) this.harmlessSyncMs = this.syncMs
+    else if (this.slowMs > 0) this.harmlessSyncMs = 0
     this.endedAt = clock()
     this.running = null
   }

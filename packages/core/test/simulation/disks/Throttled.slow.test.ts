@@ -36,6 +36,15 @@ describe("throttled disks", () => {
     assert.isUndefined(load.status().disk)
   })
 
+  it("are told apart from those that only have a high latency, whose checkpoints stay rare", () => {
+    const load = new DiskLoad(1)
+    const { logDevice, stateDevice } = load.cluster.node("n1").disk
+    for (const { faults } of [logDevice, stateDevice]) faults.minDelayMs = 8
+    const before = load.cluster.call("n1", metrics).checkpoints
+    load.write(100, 25)
+    assert.isAtMost(load.cluster.call("n1", metrics).checkpoints - before, 4)
+  })
+
   it("delete keys that expire together in small checkpoints (I204)", () => {
     const load = new DiskLoad(1)
     load.write(3000, 1, { ttl: 20_000 })

@@ -17,7 +17,7 @@ import {
 import { RoundAudit } from "../audit/Rounds.ts"
 import { Cluster } from "../cluster/Cluster.ts"
 import { countFaults, findUncovered, listUnsupported } from "../faults/Coverage.ts"
-import { diskFaults } from "../faults/DiskFaults.ts"
+import { commitTimeoutMs, diskFaults } from "../faults/DiskFaults.ts"
 import { canMount, mountSmall } from "../faults/Disks.ts"
 import { type Fault, type FaultContext, Tally } from "../faults/Fault.ts"
 import { drawFault, faults } from "../faults/Faults.ts"
@@ -85,7 +85,9 @@ const startCluster = async (config: RunConfig, smallLogs: boolean): Promise<Faul
   if (mounts) mountSmall(join(config.directory, smallId), smallDiskMebibytes)
   // The default reserve is too large for the small disk.
   const flags = ["--disk-reserve", String(16 * 1024 * 1024)]
-  const cluster = await Cluster.start({ ...config, flags, settings: smallLogs ? smallLog : undefined })
+  const settings = smallLogs ? { ...smallLog, commitTimeout: commitTimeoutMs } : undefined
+  const env = { DISTKV_COMMIT_TIMEOUT: `${commitTimeoutMs}ms` }
+  const cluster = await Cluster.start({ ...config, env, flags, settings })
   if (smallLogs) await cluster.nodes[0]?.fill(ballast.keys, ballast.bytes)
   for (const node of cluster.nodes) node.send({ _tag: "Watch" })
   for (const { id } of cluster.nodes) {

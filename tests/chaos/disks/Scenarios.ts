@@ -119,7 +119,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
   ["stalled", {
     description: "all disks stall for 25 s under Redis clients; then one reports an I/O error",
     ...onDevices,
-    flags: ["--redis", "127.0.0.1:0"],
+    flags: ["--redis", "127.0.0.1:0", "--etcd"],
     run: playStalled
   }],
   ["starved", {

@@ -121,6 +121,8 @@ export const playStalled = async (trial: Trial): Promise<void> => {
       for (const node of nodes) {
         const [{ disk }, { status }] = [await readStatus(node), await node.request("GET", "/readyz")]
         if (disk?.state !== "stalled" || status !== 503) problems.push(`${node.id} does not report its stall`)
+        const { body } = await node.request("GET", "/health")
+        if (!body.includes("DISK STALLED")) problems.push(`${node.id} answers etcd's probe with ${body}`)
       }
       for (const resume of stalls) resume()
     })

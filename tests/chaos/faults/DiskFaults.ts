@@ -150,7 +150,9 @@ const failingLogWrites: Fault = {
   }
 }
 
-/** The time after which a node with a stuck commit exits (10 s by default), plus a margin. */
+/** Nodes under these faults need this `commitTimeout`, because the default would outlast a round. */
+export const commitTimeoutMs = 10_000
+/** That time, plus a margin. */
 const stuckWithinMs = 20_000
 
 const hangingLog: Fault = {

@@ -41,6 +41,12 @@ const clusterOf = (members: ReadonlyArray<MemberJson>, over: Partial<ClusterJson
 const textOf = (lines: ReadonlyArray<string>): string => stripVTControlCharacters(lines.join("\n"))
 
 describe("the status of a cluster", () => {
+  it("names a disk that is slow", () => {
+    const disk = { state: "slow", problem: "writes wait" } as const
+    assert.include(textOf(statusLines(clusterOf([memberOf(1)], { disk }))), "disk      writes wait")
+    assert.notInclude(textOf(statusLines(clusterOf([memberOf(1)]))), "disk")
+  })
+
   it("says if the loss of one zone would end the quorum", () => {
     const replica = { expect: 3, waiting: null, missing: [], otherClusters: [], changes: [], changeCount: 0 }
     const show = (criticalZones?: ReadonlyArray<string>) =>

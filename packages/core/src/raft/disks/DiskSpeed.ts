@@ -106,18 +106,22 @@ export class DiskSpeed {
 
   /** The running checkpoint has succeeded. */
   endCheckpoint(ended: RunningCheckpoint, longestMs: number): void {
-    const { clock, cpu } = this.node.parts
-    this.limit = nextLimit(this.limit, { ...ended, allowanceMs: 4 * this.syncMs + cpu.graceMs }, longestMs)
+    this.limit = nextLimit(this.limit, { ...ended, allowanceMs: 4 * this.syncMs + this.graceMs }, longestMs)
     this.sizePerEntry = Math.max(1, ended.size / ended.entries)
     this.slowMs = this.isSlowOne(ended) ? this.slowMs + ended.ms : 0
     const isQuick = ended.ms < targetWaitMs / 5 && ended.size * this.syncMs >= targetWaitMs
     if (isQuick && ended.size < bulkSize) this.harmlessSyncMs = this.syncMs
     else if (this.slowMs > 0) this.harmlessSyncMs = 0
-    this.endedAt = clock()
+    this.endedAt = this.node.parts.clock()
     this.running = null
   }
 
   private isSlowOne({ ms, size }: RunningCheckpoint): boolean {
-    return ms > Math.max(targetWaitMs / 3, size * slowWriteMs) + this.node.parts.cpu.graceMs
+    return ms > Math.max(targetWaitMs / 3, size * slowWriteMs) + this.graceMs
+  }
+
+  /** For a shortage of CPU time. It is small, because times that are counted in wake-ups leave most of that out. */
+  private get graceMs(): number {
+    return Math.min(this.node.parts.cpu.graceMs, targetWaitMs / 2)
   }
 }

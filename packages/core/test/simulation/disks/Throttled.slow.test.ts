@@ -58,6 +58,18 @@ describe("throttled disks", () => {
     assert.strictEqual(load.cluster.call("n1", metrics).store?.ttlKeys, 0)
   })
 
+  it("delete no more expired keys while the next checkpoint is full (I204)", () => {
+    const load = new DiskLoad(1)
+    load.write(1000, 1, { ttl: 20_000 })
+    load.cluster.run(3000)
+    load.throttle(120)
+    load.write(100, 5)
+    load.cluster.run(3000)
+    load.cluster.node("n1").disk.stateDevice.hang()
+    load.cluster.run(20_000)
+    assert.closeTo(load.cluster.call("n1", metrics).store!.ttlKeys, 850, 149)
+  })
+
   it("cost a leader its office if the others are fast, and then slow nobody (I206)", () => {
     const load = new DiskLoad(3)
     load.throttle(120, [load.leader])

@@ -71,7 +71,8 @@ export const faultClasses = [
   "slowNode",
   "bandwidth",
   "kill",
-  "reset"
+  "reset",
+  "throttleDisk"
 ] as const
 /** A kind of fault that a simulation can inject. */
 export type FaultClass = (typeof faultClasses)[number]

@@ -331,7 +331,10 @@ export class LeaseKeeper {
    * New keys do not count, so that writers cannot outrun the expiry.
    */
   private get mayEndKeys(): boolean {
-    const { machine, parts } = this.node
+    const { diskSpeed, machine, parts } = this.node
+    // On a slow disk, a checkpoint that is full and has ended keys already takes no more, unless calls wait for them.
+    const isFull = diskSpeed.isCheckpointFull && machine.applied - machine.unfrozen.entries < this.expiryIndex
+    if (isFull && !this.holdsCalls) return false
     return machine.applied >= this.expiryIndex && machine.ends.netRemovedBytes <= parts.maxDirtyBytes / 4
   }
 
@@ -343,7 +346,8 @@ export class LeaseKeeper {
     if (machine.ends.nextEnd <= ms || ms - this.loggedMs >= interval) this.advance(ms, keysAtOnce)
   }
 
-  private advance(ms: number, most: number): void {
+  private advance(ms: number, keys: number): void {
+    const most = Math.min(keys, Math.ceil(this.node.diskSpeed.limit))
     const index = this.log.add({ _tag: "AdvanceClock", term: this.node.term, ms, most })
     if (most > 0) this.expiryIndex = index
     this.loggedMs = ms

@@ -226,10 +226,11 @@ export class SimHost {
 
   private makeClock(): Clock.Clock {
     const wall = () => this.wallOffsetMs + this.world.now * this.rate
+    const wholeMillis = (): number => Math.floor(wall())
     const nanos = (ms: number) => BigInt(Math.round(ms * 1000)) * 1000n
     return {
-      currentTimeMillisUnsafe: wall,
-      currentTimeMillis: Effect.sync(wall),
+      currentTimeMillisUnsafe: wholeMillis,
+      currentTimeMillis: Effect.sync(wholeMillis),
       currentTimeNanosUnsafe: () => nanos(wall()),
       currentTimeNanos: Effect.sync(() => nanos(wall())),
       monotonicTimeNanosUnsafe: () => nanos(this.monotonicMs),

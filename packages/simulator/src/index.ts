@@ -2,9 +2,9 @@
  * `distkv/testing`: a cluster of production nodes in a simulated world, for tests of distkv and of services on
  * it.
  *
- * `simulate` tests your own service against random partitions and crashes, one seed after another. `SimCluster` is the
- * simulated world, driven step by step. The other exports are their parts, and the laws that every implementation of a
- * port must satisfy.
+ * `explore` looks for the few calls and faults that break your own service. `simulate` keeps it under load during
+ * random faults. `SimCluster` is the simulated world, driven step by step. The other exports are their parts, and the
+ * laws that every implementation of a port must satisfy.
  */
 export {
   checkLinearizable,
@@ -14,6 +14,8 @@ export {
   type Verdict
 } from "./clients/Linearizability.ts"
 export * from "./deprecated.ts"
+export * from "./explore/Contract.ts"
+export { explore, type ServiceTest } from "./explore/explore.ts"
 export { distKvLaws } from "./laws/DistKvLaws.ts"
 export { laterStateLaws } from "./laws/LaterStateLaws.ts"
 export type { LogStoreHarness, LogStoreLaw } from "./laws/LogSamples.ts"

@@ -8,7 +8,7 @@ import {
   type ServiceError,
   warnSparingly
 } from "@distkv/core/internal/contract"
-import { acquireSharedLease, PerStore } from "@distkv/core/internal/jobs"
+import { acquireSharedLease, observeHandler, PerStore } from "@distkv/core/internal/jobs"
 import { Effect, Exit, Fiber, FiberSet, Scope } from "effect"
 import type { JobWorker } from "../JobQueueCalls.ts"
 import { defaultQueuePrefix, type StoredQueue } from "../Layout.ts"
@@ -179,7 +179,8 @@ export const startWorker = Effect.fnUntraced(function*<A, R>(
   const scope = Scope.makeUnsafe()
   const engine = yield* Scope.provide(acquireEngine(source.queue.kv, terms.leaseTtl), scope)
   const jobs = yield* Scope.provide(FiberSet.make<unknown, never>(), scope)
-  const worker = new Worker(source, handler, terms, engine, yield* FiberSet.runtime(jobs)<R>())
+  const observed = yield* observeHandler(source.queue.base, handler)
+  const worker = new Worker(source, observed, terms, engine, yield* FiberSet.runtime(jobs)<R>())
   const cleanup = new Cleanup(source.queue, source.terms, engine)
   const stored = Effect.suspend(() => Effect.andThen(worker.flush(), FiberSet.awaitEmpty(jobs)))
   let isClosing = false

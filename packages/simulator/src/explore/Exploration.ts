@@ -1,0 +1,118 @@
+/** `@distkv/simulator/internal/explore`: the runs of one exploration, for both APIs. */
+import { demand } from "../service/Arguments.ts"
+import { ExplorationFailed, type ExploreOptions, type ExploreReport, type Step } from "./Contract.ts"
+import { Counts } from "./Counts.ts"
+import { reportFailure } from "./Failure.ts"
+import type { Journal } from "./Journal.ts"
+import { readOptions, type Settings } from "./Options.ts"
+import { Planner } from "./Planner.ts"
+import { type Plan, playRun, type Subject } from "./Run.ts"
+import { shrink } from "./Shrinking.ts"
+import type { Api } from "./Test.ts"
+
+export { isProgrammingError } from "../service/Errors.ts"
+export type { Api }
+
+/** Time for the service's own timers and TTLs of up to a minute. */
+const defaultSettleMs = 70_000
+
+/** Idle time costs most of a run, so only one run in this many has it, until `verify` turns out to need it. */
+const settleEvery = 7
+
+const replay = (subject: Subject, steps: ReadonlyArray<Step>): Promise<Journal> =>
+  playRun(subject, () => steps, subject.settings.settleMs ?? defaultSettleMs)
+
+/** A failure with more steps than this, or with several faults, has probably taken a detour. */
+const fewSteps = 5
+const detourRuns = 40
+
+/** Shrinks a failure. If it stays long, this looks for another way to it, with only the actions that it needs. */
+const simplify = async (subject: Subject, failed: Journal): Promise<Journal> => {
+  const { settings } = subject
+  // A failure during the steps does not need the time after them.
+  const lastAt = Math.max(...failed.steps.map((step) => step.at + ("ms" in step ? step.ms : 0)))
+  const isEarly = failed.finding?.reason === "model" || failed.happenings.at(-1)!.at <= lastAt
+  const play = (plan: Plan): Promise<Journal> =>
+    playRun(subject, plan, settings.settleMs ?? (isEarly ? 0 : defaultSettleMs))
+  const shrinkRun = (journal: Journal): Promise<Journal> => shrink(journal, (steps) => play(() => steps))
+  let best = await shrinkRun(failed)
+  const actions = [...new Set(best.calls.map(({ action }) => action))]
+  const planner = new Planner(settings)
+  let shrinks = actions.length === 0 ? 0 : 3
+  for (
+    let run = 0;
+    run < detourRuns && shrinks > 0 && (best.steps.length > fewSteps || best.struck.length > 1);
+    run++
+  ) {
+    const journal = await play((outline) => planner.draw(run, { ...outline, actions }))
+    if (journal.finding === null) planner.targets.learn(journal)
+    if (!journal.failsLike(failed)) continue
+    shrinks--
+    const other = await shrinkRun(journal)
+    if (other.steps.length < best.steps.length) best = other
+  }
+  return best
+}
+
+const explain = async (subject: Subject, failed: Journal, again: Journal, run: number): Promise<ExplorationFailed> => {
+  const { settings } = subject
+  const origin = settings.steps === undefined ? `Found in run ${run + 1}` : "Found with the given steps"
+  if (!again.failsLike(failed)) return reportFailure(settings, failed, origin, false)
+  // Each further run would do the real I/O again.
+  if (settings.steps !== undefined || failed.finding?.reason === "io") {
+    return reportFailure(settings, again, origin, true)
+  }
+  const shrunk = await simplify(subject, again)
+  const repeats = (await replay(subject, shrunk.steps)).failsLike(shrunk)
+  return reportFailure(
+    settings,
+    shrunk,
+    `${origin}, and shrunk from ${failed.steps.length} steps to ${shrunk.steps.length}`,
+    repeats
+  )
+}
+
+/** Given steps are one case. It need not meet every condition, and its faults may fail all of its calls. */
+const checkReached = ({ seed, steps }: Settings, counts: Counts): void => {
+  const lacks = [
+    ...steps?.some((step) => "fault" in step) ? [] : counts.listFailingActions(),
+    ...steps === undefined ? counts.listUnmetConditions() : []
+  ]
+  if (lacks.length === 0) return
+  const message = `${
+    lacks.join("\n")
+  }\n\nNo run has failed, but that proves nothing about this case. The seed was ${seed}.`
+  throw new ExplorationFailed(message, { reason: "unreached", seed, steps: [], reportFile: null })
+}
+
+export const runExploration = async (
+  api: Api,
+  makeTest: Subject["makeTest"],
+  options: ExploreOptions | undefined
+): Promise<ExploreReport> => {
+  demand(typeof makeTest === "function", "explore needs a function that makes the test: () => ({ service, actions })")
+  const settings = readOptions(options)
+  const subject = { api, makeTest, settings }
+  const [planner, counts] = [new Planner(settings), new Counts()]
+  let needsTime = settings.settleMs !== undefined
+  for (let run = 0; run < settings.runs; run++) {
+    const plan: Plan = (outline) => {
+      counts.actions = outline.actions
+      return settings.steps ?? planner.draw(run, outline)
+    }
+    const isShort = !needsTime && run % settleEvery !== 0
+    let journal = await playRun(subject, plan, isShort ? 0 : settings.settleMs ?? defaultSettleMs)
+    if (journal.finding !== null && isShort && journal.hasBegunVerify) {
+      const { steps } = journal
+      const again = await playRun(subject, () => steps, 0)
+      if (!again.failsLike(journal)) throw await explain(subject, journal, again, run)
+      needsTime = true
+      journal = await replay(subject, steps)
+    }
+    if (journal.finding !== null) throw await explain(subject, journal, await replay(subject, journal.steps), run)
+    counts.add(journal)
+    planner.targets.learn(journal)
+  }
+  checkReached(settings, counts)
+  return counts.toReport(settings.seed)
+}

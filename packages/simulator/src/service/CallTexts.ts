@@ -1,0 +1,90 @@
+/** The store calls of a service, in the words of a story. */
+import type { DistKv, Entry, Op, Txn, WatchEvent } from "@distkv/core"
+import { type Effect, Option } from "effect"
+import type { Activity } from "../explore/Contract.ts"
+import { showStored, showValue } from "./Texts.ts"
+
+export interface CallText<A> {
+  readonly activity: Activity
+  /** The key, lock or queue. */
+  readonly subject: string
+  readonly text: string
+  readonly showResult?: (result: A) => string
+}
+
+/** The keys that queues, schedules and locks keep for themselves. Other keys below `queue/` may be the user's. */
+export const isBookkeeping = (key: string): boolean =>
+  /^(\.distkv\/|queue-activity\/|cron\/|queue\/cron%2F|queue\/[^/]+\/($|claim|element|hung|paused|ready|settled))/.test(
+    key
+  )
+
+export const nameQueue = (base: string): string => base.replace(/^queue\//, "").replaceAll("%2F", "/")
+
+interface Range {
+  readonly key?: string | undefined
+  readonly prefix?: string | undefined
+  readonly from?: string | undefined
+}
+
+export const nameRange = (range: Range | undefined): string => range?.key ?? range?.prefix ?? range?.from ?? ""
+
+const showOptions = (options: object | undefined): string => {
+  const given = Object.entries(options ?? {}).filter(([name, value]) => value !== undefined && name !== "timeout")
+  return given.length === 0 ? "" : ` ${showValue(Object.fromEntries(given))}`
+}
+
+const showEntry = (entry: Entry | null): string => entry === null ? "nothing" : showStored(entry.value)
+
+export const showEvent = (event: WatchEvent): string =>
+  event._tag === "Put" ? `${event.entry.key} = ${showEntry(event.entry)}` : `${event.key} is gone`
+
+const describeOp = (op: Op): ReadonlyArray<readonly [subject: string, text: string]> => {
+  const [name, range] = Object.entries(op)[0] as [string, Range]
+  const key = nameRange(range)
+  if (!("set" in op)) return isBookkeeping(key) ? [] : [[key, `${name} ${key}`]]
+  const value = showStored(op.set.value)
+  const queue = /^(queue\/(?!cron%2F)[^/]+)\/element\//.exec(key)?.[1]
+  if (queue !== undefined && value.startsWith("{")) return [[queue, `add a job to ${nameQueue(queue)}`]]
+  return isBookkeeping(key) ? [] : [[key, "increment" in op.set ? `increment ${key}` : `set ${key} = ${value}`]]
+}
+
+const describeTxn = (txn: Txn): CallText<{ readonly succeeded: boolean }> | null => {
+  const ops = (txn.then?.length ? txn.then : txn.else ?? []).flatMap(describeOp)
+  return ops[0] === undefined ? null : {
+    activity: "txn",
+    subject: ops[0][0],
+    text: `txn: ${ops.map(([, text]) => text).join(", ")}`,
+    showResult: ({ succeeded }) => succeeded ? "ok" : "a guard has failed"
+  }
+}
+
+const describe = <A>(
+  activity: Activity,
+  subject: string,
+  rest: string = "",
+  showResult: (result: A) => string = () => "ok"
+): CallText<A> | null =>
+  isBookkeeping(subject) ? null : { activity, subject, text: `${activity} ${subject}${rest}`, showResult }
+
+type Service = DistKv["Service"]
+type Described = Extract<Activity, Exclude<keyof Service, "watch">>
+
+/** Each gives null for a call that is none of the user's own. */
+export const callTexts: {
+  readonly [Name in Described]: (
+    ...args: Parameters<Service[Name]>
+  ) => CallText<Effect.Success<ReturnType<Service[Name]>>> | null
+} = {
+  get: (key, options) => describe("get", key, showOptions(options), showEntry),
+  getMany: (keys, options) =>
+    describe("getMany", keys.join(", "), showOptions(options), ({ entries }) => entries.map(showEntry).join(", ")),
+  list: (range) => describe("list", nameRange(range), "", ({ entries }) => showValue(entries.map(({ key }) => key))),
+  set: (key, value, options) => describe("set", key, ` = ${showStored(value)}${showOptions(options)}`),
+  setMany: (entries) => describe("setMany", entries.map(([key, value]) => `${key} = ${showStored(value)}`).join(", ")),
+  delete: (key, options) => describe("delete", key, showOptions(options)),
+  deleteRange: (range) => describe("deleteRange", nameRange(range)),
+  modify: (key) => describe("modify", key),
+  txn: describeTxn,
+  lock: (name) => describe("lock", name),
+  tryLock: (name) => describe("tryLock", name, "", (lock) => Option.isSome(lock) ? "ok" : "taken")
+}

@@ -1,0 +1,166 @@
+/** Shows what one process of a user's service does: its store calls, locks, watches, jobs and defects. */
+import { DistKv, type Guarded, type Revision } from "@distkv/core"
+import { findNodeCalls, HandlerObserver, type ObserveHandler, withNodeCalls } from "@distkv/core/internal/simulator"
+import { Context, Effect, Exit, Metric, Result, Stream } from "effect"
+import { types } from "node:util"
+import type { Activity } from "../explore/Contract.ts"
+import type { SimHost } from "../world/SimHost.ts"
+import { type CallText, callTexts, isBookkeeping, nameQueue, nameRange, showEvent } from "./CallTexts.ts"
+import { describeBriefly, findBugs } from "./Errors.ts"
+import type { Moments } from "./Moments.ts"
+import { showValue } from "./Texts.ts"
+
+export const writes: ReadonlyArray<Activity> = ["set", "setMany", "delete", "deleteRange", "modify", "txn"]
+export const activities: ReadonlyArray<Activity> = [
+  ...writes,
+  "get",
+  "getMany",
+  "list",
+  "watch",
+  "lock",
+  "tryLock",
+  "lead",
+  "job"
+]
+
+export interface RunningJob {
+  readonly host: SimHost
+  readonly since: number
+  readonly text: string
+}
+
+export interface Observer {
+  readonly host: SimHost
+  readonly moments: Pick<Moments, "note" | "pass">
+  /** The handlers that have not ended, including those of crashed hosts. */
+  readonly jobs: Set<RunningJob>
+  readonly isDefect: (defect: unknown) => boolean
+  readonly onBug: (error: unknown) => void
+  /** Tells that something begins. Its result tells the end. */
+  readonly tell: (kind: "store" | "work", text: string) => (result: string, isOk: boolean) => void
+}
+
+type Service = DistKv["Service"]
+
+const observe = <A, E, R>(
+  { host, moments, tell }: Observer,
+  kind: "store" | "work",
+  { activity, showResult, subject, text }: CallText<A>,
+  effect: Effect.Effect<A, E, R>
+): Effect.Effect<A, E, R> => {
+  const before = moments.pass(host, `before ${activity}`, subject)
+  const after = moments.pass(host, `after ${activity}`, subject)
+  const told = Effect.suspend(() => {
+    if (writes.includes(activity)) moments.note(host, `during ${activity}`, subject)
+    const end = tell(kind, text)
+    // A body has its lock or job before it begins, so the story tells that before the fault.
+    return Effect.onExit(kind === "work" ? Effect.andThen(before, effect) : effect, (exit) => {
+      const remark = writes.includes(activity) && Exit.hasInterrupts(exit) ? ", but may still be applied" : ""
+      if (Exit.isSuccess(exit)) end(showResult?.(exit.value) ?? "done", true)
+      else end(describeBriefly(exit.cause).replace(/^KeyNotFound$/, "nothing") + remark, false)
+      return Exit.hasInterrupts(exit) ? Effect.void : after
+    })
+  })
+  return kind === "work" ? told : Effect.andThen(before, told)
+}
+
+/** A wrong body is passed on unchanged, for the store to refuse. */
+const observeBody = <Held, A, E, R>(
+  observer: Observer,
+  text: CallText<A>,
+  body: Guarded<Held, A, E, R>
+): Guarded<Held, A, E, R> => {
+  if (Effect.isEffect(body)) return observe(observer, "work", text, body)
+  if (typeof body !== "function" || types.isAsyncFunction(body)) return body
+  return (token: Revision, held: Held) => {
+    const made = body(token, held)
+    return Effect.isEffect(made) ? observe(observer, "work", text, made) : made
+  }
+}
+
+type AnyCall<A> = (...args: ReadonlyArray<unknown>) => A
+
+const observeCalls = (observer: Observer, kv: Service): object =>
+  Object.fromEntries(
+    Object.entries(callTexts).map(([name, describe]) => [name, (...args: ReadonlyArray<unknown>) => {
+      const call = (kv[name as keyof typeof callTexts] as AnyCall<Effect.Effect<unknown>>)(...args)
+      // Arguments that cannot be described are left for the store to refuse.
+      const text = Result.getOrNull(Result.try(() => (describe as AnyCall<CallText<unknown> | null>)(...args)))
+      return text === null ? call : observe(observer, "store", text, call)
+    }])
+  )
+
+const tellStreamed = (
+  { host, moments, tell }: Observer,
+  activity: Activity,
+  subject: string,
+  result: string
+): Effect.Effect<void> =>
+  Effect.suspend(() => {
+    tell("store", `${activity} ${subject}`)(result, true)
+    return moments.pass(host, `after ${activity}`, subject)
+  })
+
+const observeStore = (observer: Observer, kv: Service): Service => ({
+  ...kv,
+  ...observeCalls(observer, kv),
+  withLock: (subject, options) => (body) =>
+    kv.withLock(subject, options)(
+      observeBody(observer, { activity: "lock", subject, text: `in lock ${subject}` }, body)
+    ),
+  whileLeader: (subject, options) => (body) =>
+    kv.whileLeader(subject, options)(
+      observeBody(observer, { activity: "lead", subject, text: `leads ${subject}` }, body)
+    ),
+  election: (subject, options) => {
+    const election = kv.election(subject, options)
+    const text = { activity: "lead", subject, text: `campaign ${subject}` } as const
+    return { ...election, campaign: (...args) => observe(observer, "store", text, election.campaign(...args)) }
+  },
+  entries: (range) => {
+    const [subject, entries] = [nameRange(range), kv.entries(range)]
+    if (isBookkeeping(subject)) return entries
+    return Stream.onEnd(entries, tellStreamed(observer, "list", subject, "done"))
+  },
+  watch: (range, options) => {
+    const [subject, messages] = [nameRange(range), kv.watch(range, options)]
+    return isBookkeeping(subject) ? messages : messages.pipe(
+      Stream.tap((message) =>
+        message._tag === "Changes" ?
+          tellStreamed(observer, "watch", subject, message.events.map(showEvent).join(", "))
+          : message._tag === "Started"
+          ? tellStreamed(observer, "watch", subject, "started")
+          : Effect.void
+      ),
+      Stream.onStart(observer.moments.pass(observer.host, "before watch", subject))
+    )
+  }
+})
+
+const observeHandlers = (observer: Observer): ObserveHandler => (queue, { attempt, data }, run) =>
+  Effect.suspend(() => {
+    const { host, jobs } = observer
+    const subject = nameQueue(queue)
+    const payload = subject.startsWith("cron/") && typeof data === "number" ? new Date(data) : data
+    const text = `job ${subject}(${showValue(payload)})${attempt > 1 ? `, attempt ${attempt}` : ""}`
+    const job = { host, since: host.world.now, text }
+    jobs.add(job)
+    return Effect.ensuring(
+      observe(observer, "work", { activity: "job", subject, text }, run),
+      Effect.sync(() => jobs.delete(job))
+    )
+  })
+
+/** The services that a user's service gets in place of the node's own. */
+export const makeObservedContext = (observer: Observer, kv: Service): Context.Context<DistKv> =>
+  Context.make(DistKv, withNodeCalls(observeStore(observer, kv), findNodeCalls(kv)!)).pipe(
+    Context.add(HandlerObserver, observeHandlers(observer)),
+    // This sees the end of every fiber. Unlike a `Supervisor`, it exists in all supported versions of Effect.
+    Context.add(Metric.FiberRuntimeMetrics, {
+      recordFiberStart: () => {},
+      recordFiberEnd: (_, exit) => {
+        if (Exit.isSuccess(exit) || observer.host.isDead) return
+        for (const bug of findBugs(exit.cause, observer.isDefect)) observer.onBug(bug)
+      }
+    })
+  )

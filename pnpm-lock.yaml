@@ -365,6 +365,9 @@ importers:
       '@distkv/server':
         specifier: workspace:*
         version: link:../server
+      '@distkv/simulator':
+        specifier: workspace:*
+        version: link:../simulator
       '@distkv/transport-ssh':
         specifier: workspace:*
         version: link:../transport-ssh
@@ -372,9 +375,6 @@ importers:
       '@distkv/harness':
         specifier: workspace:*
         version: link:../../tests/harness
-      '@distkv/simulator':
-        specifier: workspace:*
-        version: link:../simulator
       '@fastify/cookie':
         specifier: 11.1.6
         version: 11.1.6

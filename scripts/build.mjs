@@ -50,7 +50,7 @@ const makeImportsRelative = (directory, locate) =>
 /** The modules of the program and of the Promise API are left out, since bundles contain them. @param {string} path */
 const isPublished = (path) =>
   !/\.tsbuildinfo$|[\\/]server[\\/]dist[\\/](cli$|main\.)|[\\/]promises[\\/]dist$|[\\/]dist[\\/](promises|adapters)\./
-    .test(path) && !/[\\/]dist[\\/]register\./.test(path)
+    .test(path) && !/[\\/]dist[\\/](register\.|promises$)/.test(path)
 
 const assemble = () => {
   for (const { folder, path } of packages) {

@@ -162,7 +162,8 @@ export const publishedManifest = (
 /** The manifest of `@distkv/promises`. The one in its folder describes the sources, which are not published. */
 export const describePromises = () => {
   const { dependencies = {}, engines, exports = {}, license, optionalDependencies, version } = manifestIn(root)
-  const [entry, adapters, register] = ["./promises", "./adapters", "./register"].map((path) =>
+  const paths = ["./promises", "./adapters", "./register", "./promises/testing"]
+  const [entry, adapters, register, testing] = paths.map((path) =>
     JSON.parse(JSON.stringify(exports[path]).replaceAll("dist/promises/", "dist/"))
   )
   return {
@@ -175,8 +176,14 @@ export const describePromises = () => {
     sideEffects: false,
     main: entry.default.default,
     types: entry.default.types,
-    exports: { ".": entry, "./adapters": adapters, "./register": register, "./package.json": "./package.json" },
-    typesVersions: { "*": { adapters: [adapters.default.types] } },
+    exports: {
+      ".": entry,
+      "./adapters": adapters,
+      "./register": register,
+      "./testing": testing,
+      "./package.json": "./package.json"
+    },
+    typesVersions: { "*": { adapters: [adapters.default.types], testing: [testing.default.types] } },
     bin: { distkv: "program/bin/distkv.mjs" },
     engines,
     // Only the program needs ssh2.

@@ -19,6 +19,7 @@ import { nameNativeFolders } from "./tracing.mjs"
 const sources = join(root, "packages", "promises", "src")
 const threadMain = join(root, "packages", "server", "src", "thread", "NodeThreadMain.ts")
 const registering = join(sources, "registering", "Register.ts")
+const testing = join(sources, "testing", "index.ts")
 
 const sourceMapComment = /^\/\/# sourceMappingURL=.*\s*$(?![^])/m
 
@@ -108,7 +109,7 @@ export const bundlePromises = async (directory) => {
   const parts = new Map(listParts().map(({ code, name }) => [name, code]))
   const input = Object.fromEntries(Array.from(parts.keys(), (name) => [name, `\0part:${name}`]))
   const { output } = await build({
-    ...withInput({ ...input, index: join(sources, "index.ts"), NodeThreadMain: threadMain, registering }, [
+    ...withInput({ ...input, index: join(sources, "index.ts"), NodeThreadMain: threadMain, registering, testing }, [
       dashboard,
       replaceModule(/[\\/]EmbeddedEntry\.ts$/, text),
       {
@@ -133,9 +134,12 @@ export const bundlePromises = async (directory) => {
     const hint = loadsLmdb ? nameNativeFolders() : ""
     writeFileSync(join(directory, fileName), hideBuiltins(toAscii(code)).replace(sourceMapComment, (end) => hint + end))
   }
-  const exports = chunks.filter(({ isEntry, name }) => isEntry && parts.has(name))
-    .map(({ exports, fileName }) => `export { ${exports.join(", ")} } from "./${fileName}"\n`)
-  writeFileSync(join(directory, "index.mjs"), exports.join(""))
+  /** @param {ReadonlyArray<string>} names */
+  const exportAgain = (names) =>
+    chunks.filter(({ isEntry, name }) => isEntry && names.includes(name))
+      .map(({ exports, fileName }) => `export { ${exports.join(", ")} } from "./${fileName}"\n`).join("")
+  writeFileSync(join(directory, "index.mjs"), exportAgain([...parts.keys()]))
+  writeFileSync(join(directory, "testing.mjs"), exportAgain(["testing"]))
   writeFileSync(
     join(directory, "register.mjs"),
     'import { register } from "./registering.js"\n\nawait register(import.meta.url)\n'

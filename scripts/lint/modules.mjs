@@ -31,6 +31,7 @@ const core = [...machinery, "core/collections", "core/NamedSettings", "core/Dist
 /** What a client may load: neither Raft nor the store. */
 const forClients = [...contracts, "core/requests", "core/recipes", "core/collections"]
 const jobs = ["@distkv/jobs", "@distkv/jobs/internal"]
+const exploration = ["@distkv/simulator/internal/contract", "@distkv/simulator/internal/explore"]
 const jobReports = "@distkv/jobs/internal/reports"
 
 /**
@@ -160,6 +161,7 @@ export const arrows = {
     "@distkv/client/internal"
   ]),
   promises: [
+    ...exploration,
     ...jobs,
     "@distkv/core",
     "@distkv/core/internal",
@@ -179,6 +181,7 @@ export const arrows = {
     "@distkv/promises",
     "@distkv/promises/adapters",
     "@distkv/promises/register",
+    "@distkv/promises/testing",
     "@distkv/transport-ssh",
     "@distkv/storage-lmdb",
     "@distkv/server",
@@ -213,6 +216,8 @@ export const entryPoints = [
   "@distkv/promises",
   "@distkv/promises/adapters",
   "@distkv/promises/register",
+  "@distkv/promises/testing",
+  ...exploration,
   "@distkv/redis/internal",
   "@distkv/transport-ssh",
   "@distkv/transport-ssh/internal",

@@ -1,6 +1,6 @@
 /** The entry points that users can import, read from the manifests. */
 import { readdirSync, readFileSync } from "node:fs"
-import { basename, join } from "node:path"
+import { join, sep } from "node:path"
 
 export interface Entry {
   /** As a user imports it, such as `distkv/client`. */
@@ -19,9 +19,9 @@ interface Manifest {
 /** The entry points of `distkv` in the checkout at `root`. */
 export const readMainEntries = (root: string): ReadonlyArray<Entry> => {
   const folder = join(root, "packages", "distkv", "src")
-  return readdirSync(folder)
+  return readdirSync(folder, { recursive: true, encoding: "utf8" }).filter((file) => file.endsWith(".ts"))
     .map((file) => ({
-      specifier: file === "index.ts" ? "distkv" : `distkv/${basename(file, ".ts")}`,
+      specifier: file === "index.ts" ? "distkv" : `distkv/${file.slice(0, -".ts".length).replaceAll(sep, "/")}`,
       source: join(folder, file)
     }))
     .sort((a, b) => a.specifier < b.specifier ? -1 : 1)

@@ -23,8 +23,8 @@ const entries: ReadonlyArray<Entry> = [
     specifier,
     source: specifier === "distkv/promises"
       ? join(copy, "promises", "index.d.ts")
-      : specifier === "distkv/adapters"
-      ? join(copy, "promises", "adapters", "index.d.ts")
+      : specifier === "distkv/adapters" || specifier === "distkv/promises/testing"
+      ? join(copy, "promises", basename(specifier), "index.d.ts")
       : join(copy, "distkv", `${basename(source, ".ts")}.d.ts`)
   })),
   { specifier: "@distkv/files", source: join(copy, "files", "index.d.ts") }

@@ -21,6 +21,15 @@ export const keepAlive = <A>(promise: Promise<A>): Promise<A> => {
   return promise
 }
 
+/** Its result forgets the work that has begun since. The calls of a simulated node that has crashed never end. */
+export const isolateWork = (): () => void => {
+  const before = work
+  return () => {
+    work = before
+    if (work === 0) workTimer?.unref()
+  }
+}
+
 /** Calls `onIdle` when neither work nor the application keeps the process alive. Its result undoes it. */
 export const awaitIdleProcess = (onIdle: () => void): () => void => {
   const timer = workTimer = setInterval(() => undefined, maxTimerMs)

@@ -17,7 +17,7 @@ import { awaitExit, type Fork } from "../running/Task.ts"
 import type { WorkerGroup } from "../running/WorkerGroup.ts"
 import { type Ending, findListener, outlast } from "./ProcessSignals.ts"
 
-const defaultShutdownMs = 20_000
+export const defaultShutdownMs = 20_000
 /** The last holder of an ephemeral cluster waits no longer than `close` does, since it has yet to save the data. */
 const lastHolderMs = defaultTimeoutMs / 2
 const lastHolderPollMs = 250

@@ -122,7 +122,7 @@ const refuseToSkip = async (): Promise<never> => {
   throw toError(invalid("advanceTime needs a store from open({ memory: true }): all others run in real time"))
 }
 
-const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: Task): DistKv => {
+export const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: Task): DistKv => {
   let closed: Promise<Exit.Exit<void>> | undefined
   const close = async (options?: CloseOptions): Promise<void> => {
     const timeoutMs = readCloseTimeout(options)
@@ -167,7 +167,7 @@ const makeRunner = (
   return new Runner(adapt(Effect.runForkWith(context)), adapt(Effect.runForkWith(forCalls)))
 }
 
-const makeSurroundings = (context: Context.Context<never>, runner: Runner): Surroundings => {
+export const makeSurroundings = (context: Context.Context<never>, runner: Runner): Surroundings => {
   const clock = Context.get(context, Clock.Clock)
   return {
     now: () => clock.currentTimeMillisUnsafe(),

@@ -29,6 +29,7 @@ export const parts: ReadonlyArray<Part> = [
   { name: "sim-deployments", script: ["sim", "--deployments", "--seeds", "100"], drawsSeeds: true },
   { name: "sim-bucket", script: ["sim", "--bucket", "--seeds", "300"], drawsSeeds: true },
   { name: "sim-clients", script: ["sim", "--clients", "--seeds", "100"], drawsSeeds: true },
+  { name: "explore", script: ["explore"], keepsResults: true },
   ...targets.map(({ name }): Part => ({ name: `fuzz-${name}`, script: ["fuzz", name] })),
   { name: "mutants", script: ["mutants"], keepsResults: true },
   { name: "scenarios", script: ["scenarios", "--prove"] },

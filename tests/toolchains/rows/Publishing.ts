@@ -26,6 +26,6 @@ const lint = (name: string, entryPoints: ReadonlyArray<string>): Row => ({
 
 export const publishing: Rows = {
   // The entry points for Effect are ES modules only, as Effect is.
-  "publish": lint("distkv", ["promises", "adapters"]),
-  "publish-promises": { ...lint("@distkv/promises", [".", "adapters"]), isAlone: true }
+  "publish": lint("distkv", ["promises", "promises/testing", "adapters"]),
+  "publish-promises": { ...lint("@distkv/promises", [".", "testing", "adapters"]), isAlone: true }
 }

@@ -6,8 +6,9 @@ import { expectText, type Project } from "../Project.ts"
 import type { Row, Rows } from "./Row.ts"
 
 /** Under another name, so that npm does not put it on the PATH. */
-const nodeTool = (version: string): string => `other-node@npm:node-${process.platform}-${process.arch}@${version}`
-const otherNode = (project: Project): string => project.path("node_modules", "other-node", "bin", "node")
+export const nodeTool = (version: string): string =>
+  `other-node@npm:node-${process.platform}-${process.arch}@${version}`
+export const otherNode = (project: Project): string => project.path("node_modules", "other-node", "bin", "node")
 
 const checkNode = async (project: Project, node: string): Promise<void> => {
   await project.expectExercise([node, "main.js", "data/main"])
@@ -32,7 +33,7 @@ const onNode = (version: string): Row => ({
 /** This command runs all three tiers of a package's tests, each of which has a limit of its own. */
 const suiteLimitMs = 3_600_000
 
-const oldestNode = "22.13.0"
+export const oldestNode = "22.13.0"
 const vitest = join(repository, "node_modules", "vitest", "vitest.mjs")
 
 export const runtimes: Rows = {

@@ -1,4 +1,5 @@
 import { bundlers } from "./Bundlers.ts"
+import { exploring } from "./Explore.ts"
 import { frameworks } from "./Frameworks.ts"
 import { publishing } from "./Publishing.ts"
 import { redis } from "./Redis.ts"
@@ -7,5 +8,5 @@ import { runtimes } from "./Runtimes.ts"
 import { systems } from "./Systems.ts"
 
 export const rows: ReadonlyMap<string, Row> = new Map(
-  Object.entries({ ...runtimes, ...bundlers, ...frameworks, ...redis, ...systems, ...publishing })
+  Object.entries({ ...runtimes, ...bundlers, ...exploring, ...frameworks, ...redis, ...systems, ...publishing })
 )

@@ -1,0 +1,115 @@
+/** `npm run explore`: measures how well the installed `explore` finds the bugs in `examples/partition-test/bugs`. */
+import { atExit, readOutput, repository } from "@distkv/harness"
+import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { availableParallelism, tmpdir } from "node:os"
+import { join, resolve } from "node:path"
+import { endWithUsage, readArguments } from "../../scripts/arguments.mjs"
+import { Project } from "../toolchains/Project.ts"
+
+const usage = `npm run explore -- [--results FILE] [--only PATTERN] [--packed DIRECTORY] [--workers N]
+
+Each bug must be found from nine of ten fresh seeds, shrink to six steps at most, and repeat in another process.
+Each repair must pass 1,000 runs.
+
+  --results  keep the results there, and continue after an interruption
+  --packed   take the tarball that npm run pack has written there`
+
+const options = readArguments(usage, {
+  results: { type: "string" },
+  only: { type: "string" },
+  packed: { type: "string" },
+  workers: { type: "string" }
+})
+const workers = Number(options.workers ?? availableParallelism())
+if (!Number.isInteger(workers) || workers < 1) endWithUsage(usage, "--workers must be 1 or more")
+
+interface Task {
+  readonly kind: "bug" | "repair" | "repeat"
+  readonly name: string
+  readonly options?: object
+}
+
+interface Result extends Task {
+  readonly seed: number
+  readonly cpuSeconds: number
+  readonly runs?: number
+  readonly message?: string
+  readonly reason?: string
+  readonly steps?: ReadonlyArray<unknown>
+}
+
+const seeds = 10
+const limitMs = 4 * 3_600_000
+
+const folder = mkdtempSync(join(tmpdir(), "distkv-explore-"))
+atExit(() => rmSync(folder, { recursive: true, force: true }))
+const file = resolve(options.results ?? join(folder, "results.jsonl"))
+appendFileSync(file, "")
+const packed = resolve(options.packed ?? join(folder, "packed"))
+if (options.packed === undefined) {
+  await readOutput([process.execPath, join(repository, "scripts", "pack.mjs"), "--no-parts", "--to", packed])
+}
+const project = new Project(join(folder, "project"))
+await project.install({ template: "explore-effect" }, packed)
+cpSync(join(repository, "examples", "partition-test", "bugs"), project.directory, { recursive: true })
+
+const readResults = ({ kind, name }: Task): ReadonlyArray<Result> =>
+  readFileSync(file, "utf8").split("\n").slice(0, -1).map((line): Result => JSON.parse(line))
+    .filter((result) => result.kind === kind && result.name === name)
+
+/** A worker keeps its process, since the first runs of a process are slow. */
+const runTasks = (tasks: ReadonlyArray<Task>): Promise<unknown> =>
+  Promise.all(Array.from(Map.groupBy(tasks, (_, i) => i % workers).values(), (share) => {
+    const texts = share.map((task) => JSON.stringify(task))
+    return project.run(["node", "--expose-gc", "main.ts", file, ...texts], { TMPDIR: folder }, undefined, limitMs)
+  }))
+
+const catalogue: Record<"bugs" | "repairs", ReadonlyArray<string>> = JSON.parse(await project.run(["node", "main.ts"]))
+const cases = [
+  ...catalogue.bugs.map((name): Task => ({ kind: "bug", name })),
+  ...catalogue.repairs.map((name): Task => ({ kind: "repair", name }))
+].filter(({ name }) => new RegExp(options.only ?? "").test(name))
+if (cases.length === 0) endWithUsage(usage, `no service matches ${options.only}`)
+
+const readFindings = (name: string): ReadonlyArray<Result> =>
+  readResults({ kind: "bug", name }).filter(({ reason = "" }) => ["always", "model", "verify"].includes(reason))
+
+const findRepeat = ({ name, seed }: Result): Result | undefined =>
+  readResults({ kind: "repeat", name }).find((result) => result.seed === seed)
+
+await runTasks(
+  Array.from({ length: seeds }, (_, done) => cases.filter((task) => readResults(task).length <= done)).flat()
+)
+await runTasks(
+  cases.flatMap(({ kind, name }) => kind === "bug" ? readFindings(name) : []).filter((found) => !findRepeat(found))
+    .map(({ name, seed, steps }) => ({ kind: "repeat", name, options: { seed, steps } }))
+)
+
+const readStory = (result: Result | undefined): string | undefined => result?.message?.split("\n\nFound ")[0]
+
+const judgeBug = (name: string): readonly [isOk: boolean, text: string] => {
+  const found = readFindings(name)
+  const most = Math.max(0, ...found.map(({ steps }) => steps!.length))
+  const repeated = found.filter((result) => readStory(findRepeat(result)) === readStory(result)).length
+  return [
+    found.length >= seeds - 1 && most <= 6 && repeated === found.length,
+    `found from ${found.length} of ${seeds} seeds, in at most ${most} steps; ${repeated} repeat their story`
+  ]
+}
+
+const judgeRepair = (results: ReadonlyArray<Result>): readonly [isOk: boolean, text: string] => {
+  const passed = results.reduce((sum, { runs = 0 }) => sum + runs, 0)
+  const failure = results.find(({ message }) => message !== undefined)?.message
+  return [failure === undefined && passed >= 1000, failure ?? `${passed} runs pass`]
+}
+
+let failed = 0
+for (const task of cases) {
+  const results = readResults(task)
+  const [isOk, text] = task.kind === "bug" ? judgeBug(task.name) : judgeRepair(results)
+  const seconds = results.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0) / results.length
+  console.log(`${isOk ? "ok    " : "FAILED"} ${task.kind} ${task.name}: ${text} (${seconds.toFixed(1)} s of CPU each)`)
+  if (!isOk) failed++
+}
+console.log(`${cases.length - failed} passed, ${failed} failed`)
+process.exitCode = failed === 0 ? 0 : 1

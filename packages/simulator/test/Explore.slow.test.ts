@@ -81,11 +81,11 @@ it("refuses a model that changes its state", async () => {
 })
 
 it("infers the service, and refuses a model of an unknown action", async () => {
+  // @ts-expect-error There is no action "akt".
   const exploration = explore((_: Checks) => ({
     service: DistKv.use(Effect.succeed),
     // @ts-expect-error A key is a string.
     actions: { act: (kv, n) => kv.get(n) },
-    // @ts-expect-error There is no such action.
     model: { initial: 0, akt: (sum: number) => [sum] },
     // @ts-expect-error A key is a string.
     verify: (kv) => kv.get(1)

@@ -13,12 +13,12 @@ const report = await explore(({ note }) => ({
 }))
 export const succeeded: number = report.actions.add.succeeded
 
+// @ts-expect-error There is no action "ad".
 await explore((_: Checks) => ({
   service: (kv) => kv,
   actions: { add: (kv) => kv.increment("sum") },
   model: {
     initial: 0,
-    // @ts-expect-error There is no such action.
     ad: (sum: number) => [sum + 1]
   }
 }))

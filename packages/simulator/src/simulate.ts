@@ -49,7 +49,7 @@ export interface SimulateOptions<Id, Service> {
   /** The possible faults, each in about half of the runs (default: `commonFaults`). */
   readonly faults?: ReadonlyArray<FaultClass> | undefined
   /**
-   * Duration of the random faults, in simulated milliseconds (default: 10,000). One fault of 40,000 follows, which
+   * Duration of the random faults, in simulated milliseconds (default: 10,000). One fault of 40,000 may follow, which
    * outlasts a lease, unless this option is given and less than that.
    */
   readonly faultMs?: number | undefined

@@ -41,6 +41,10 @@ it("finds a job that is not idempotent, with freezes alone", () => {
   assert.throws(play(make, { seeds: 100, faults: ["pause"] }), /it ran twice/)
 })
 
+it("passes a service that catches the defect of its own fiber", () => {
+  assert.doesNotThrow(play(Effect.succeed(Effect.exit(Effect.timeout(Effect.die("caught"), 100)))))
+})
+
 it("has a clock of whole milliseconds", () => {
   assert.doesNotThrow(play(Effect.succeed(Effect.map(Clock.currentTimeMillis, (now) => assert.equal(now % 1, 0)))))
 })

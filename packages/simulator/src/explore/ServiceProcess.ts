@@ -67,6 +67,7 @@ export class ServiceProcess implements Owner {
       moments,
       jobs,
       isDefect,
+      isFiberDefect: isDefect,
       onBug: (error) => journal.fail(node.id, toFinding("defect", "", error)),
       tell: (kind, text) => this.end.bind(this, this.begin(kind, text))
     }, Context.get(node.services!, DistKv))

@@ -41,8 +41,9 @@ const isAssertion = (error: unknown): boolean =>
 /** Promises have no defects of their own kind. These are the errors that JavaScript throws for wrong code. */
 export const isProgrammingError = (error: unknown): boolean => languageErrors.has(nameError(error))
 
-/** `Effect.orDie` makes a defect of an outage, which is still no bug. */
-export const isEffectDefect = (defect: unknown): boolean => !isOutage(defect)
+/** `Effect.orDie` makes a defect of an outage, which is still no bug. So does Effect's cluster when a shard moves. */
+export const isEffectDefect = (defect: unknown): boolean =>
+  !isOutage(defect) && readText(defect, "name")?.startsWith("~effect/cluster/") !== true
 
 /** The failed assertions and the defects in a cause. */
 export const findBugs = (cause: Cause.Cause<unknown>, isDefect: (defect: unknown) => boolean): ReadonlyArray<unknown> =>

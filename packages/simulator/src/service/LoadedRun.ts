@@ -10,7 +10,7 @@ import { calmNetwork } from "../world/NetworkFaults.ts"
 import { SimCluster } from "../world/SimCluster.ts"
 import type { SimHost } from "../world/SimHost.ts"
 import type { SimNode } from "../world/SimNode.ts"
-import { describeError, findBugs, isEffectDefect } from "./Errors.ts"
+import { describeError, findBugs, isEffectDefect, isProgrammingError } from "./Errors.ts"
 import { Faults, pastLeaseMs } from "./Faults.ts"
 import { Moments } from "./Moments.ts"
 import { makeObservedContext, type RunningJob, writes } from "./Observation.ts"
@@ -89,6 +89,8 @@ export class LoadedRun<Id, Service> {
         moments: this.#moments,
         jobs: this.#jobs,
         isDefect: isEffectDefect,
+        // A parent may catch the defect of its fiber, and such programs have always passed.
+        isFiberDefect: isProgrammingError,
         onBug: (error) => this.#violate(nodeId, Cause.die(error)),
         tell: () => () => {}
       }, kv)
@@ -146,7 +148,9 @@ export class LoadedRun<Id, Service> {
     const [cluster, moments] = [this.#cluster, this.#moments]
     const random = cluster.world.random.fork("long fault")
     const known = [...new Set(moments.passed.map(({ when }) => when))]
-    if (kinds.length === 0 || known.length === 0) return false
+    // It makes a seed several times as long, so a service without locks or jobs gets it only in every fourth.
+    const isWorthIt = this.#plan.seed % 4 === 1 || known.some((when) => /lock|lead|job/i.test(when))
+    if (kinds.length === 0 || known.length === 0 || !isWorthIt) return false
     // These are where a lost lease does harm: a late write, and a job that is done but not marked so.
     const risky = known.filter((when) => when === "after job" || writes.some((name) => when === `before ${name}`))
     const when = random.pick(risky.length > 0 && random.chance(0.7) ? risky : known)

@@ -34,7 +34,9 @@ export interface Observer {
   readonly moments: Pick<Moments, "note" | "pass">
   /** The handlers that have not ended, including those of crashed hosts. */
   readonly jobs: Set<RunningJob>
+  /** Which defects are bugs in a handler, and which in any other fiber. */
   readonly isDefect: (defect: unknown) => boolean
+  readonly isFiberDefect: (defect: unknown) => boolean
   readonly onBug: (error: unknown) => void
   /** Tells that something begins. Its result tells the end. */
   readonly tell: (kind: "store" | "work", text: string) => (result: string, isOk: boolean) => void
@@ -137,6 +139,15 @@ const observeStore = (observer: Observer, kv: Service): Service => ({
   }
 })
 
+const reportBugs = (
+  { host, onBug }: Observer,
+  exit: Exit.Exit<unknown, unknown>,
+  isDefect: Observer["isDefect"]
+): void => {
+  if (Exit.isSuccess(exit) || host.isDead) return
+  for (const bug of findBugs(exit.cause, isDefect)) onBug(bug)
+}
+
 const observeHandlers = (observer: Observer): ObserveHandler => (queue, { attempt, data }, run) =>
   Effect.suspend(() => {
     const { host, jobs } = observer
@@ -145,9 +156,13 @@ const observeHandlers = (observer: Observer): ObserveHandler => (queue, { attemp
     const text = `job ${subject}(${showValue(payload)})${attempt > 1 ? `, attempt ${attempt}` : ""}`
     const job = { host, since: host.world.now, text }
     jobs.add(job)
-    return Effect.ensuring(
+    return Effect.onExit(
       observe(observer, "work", { activity: "job", subject, text }, run),
-      Effect.sync(() => jobs.delete(job))
+      (exit) =>
+        Effect.sync(() => {
+          jobs.delete(job)
+          reportBugs(observer, exit, observer.isDefect)
+        })
     )
   })
 
@@ -158,9 +173,6 @@ export const makeObservedContext = (observer: Observer, kv: Service): Context.Co
     // This sees the end of every fiber. Unlike a `Supervisor`, it exists in all supported versions of Effect.
     Context.add(Metric.FiberRuntimeMetrics, {
       recordFiberStart: () => {},
-      recordFiberEnd: (_, exit) => {
-        if (Exit.isSuccess(exit) || observer.host.isDead) return
-        for (const bug of findBugs(exit.cause, observer.isDefect)) observer.onBug(bug)
-      }
+      recordFiberEnd: (_, exit) => reportBugs(observer, exit, observer.isFiberDefect)
     })
   )

@@ -40,6 +40,7 @@ const core = [
 /** What a client may load: neither Raft nor the store. */
 const forClients = [...contracts, "core/requests", "core/recipes", "core/collections", "core/transactions"]
 const jobs = ["@distkv/jobs", "@distkv/jobs/internal"]
+const exploration = ["@distkv/simulator/internal/contract", "@distkv/simulator/internal/explore"]
 const jobReports = "@distkv/jobs/internal/reports"
 
 /**
@@ -173,6 +174,7 @@ export const arrows = {
     "@distkv/client/internal"
   ]),
   promises: [
+    ...exploration,
     ...jobs,
     "@distkv/core",
     "@distkv/core/internal",
@@ -192,6 +194,7 @@ export const arrows = {
     "@distkv/promises",
     "@distkv/promises/adapters",
     "@distkv/promises/register",
+    "@distkv/promises/testing",
     "@distkv/transport-ssh",
     "@distkv/storage-lmdb",
     "@distkv/server",
@@ -228,6 +231,8 @@ export const entryPoints = [
   "@distkv/promises",
   "@distkv/promises/adapters",
   "@distkv/promises/register",
+  "@distkv/promises/testing",
+  ...exploration,
   "@distkv/redis/internal",
   "@distkv/transport-ssh",
   "@distkv/transport-ssh/internal",

@@ -1,5 +1,6 @@
 /** What one client has not read yet. A large published message is one buffer for all the sockets that send it. */
 import type { Output, Text } from "../forwarding/Messages.ts"
+import { measureReferred, skipReference } from "../forwarding/ReplyReference.ts"
 import { largeBytes, release } from "../protocol/LargeBuffers.ts"
 import type { ClientBuffers } from "./ClientBuffers.ts"
 import { readStepBytes, sharedMessageBytes } from "./Limits.ts"
@@ -34,16 +35,16 @@ export const shareMessage = (text: Text): Piece =>
   toPiece(typeof text === "string" && text.length >= sharedMessageBytes ? Buffer.from(text, "latin1") : text)
 
 /** The size of an `Output` as its client gets it. */
-export const measureOutput = ({ published = [], texts }: Output<Text>, messages: ReadonlyArray<Piece>): number => {
-  let bytes = texts[0].length
-  for (const [, first, count] of published) {
+export const measureOutput = (output: Output<Text>, messages: ReadonlyArray<Piece>): number => {
+  let bytes = output.texts[0].length + measureReferred(output)
+  for (const [, first, count] of output.published ?? []) {
     for (let i = first; i < first + count; i++) bytes += messages[i]!.text.length
   }
   return bytes
 }
 
 /** Puts the messages of an `Output` in their places between its replies. */
-export const arrangeOutput = (
+const arrangeOutput = (
   { published, texts: [text] }: Output<Text>,
   messages: ReadonlyArray<Piece>
 ): Array<Piece> => {
@@ -68,6 +69,8 @@ export class ClientOutput {
   unreadBytes = 0
   /** When the client last read something, or had nothing to read. */
   readAt = 0
+  /** The replies of the last `Hold`, until the next `Output`. */
+  held: Text | undefined
   readonly #buffers: ClientBuffers
   readonly #target: OutputTarget
   readonly #waiting = new Set<{ readonly piece: Piece }>()
@@ -81,6 +84,19 @@ export class ClientOutput {
   /** The memory that its output keeps in use, perhaps together with other clients. */
   get bytes(): number {
     return this.unreadBytes + this.#waiting.size * writeOverheadBytes
+  }
+
+  /** `messages` are those of the same packet. Returns false if it refers to replies that are not held. */
+  writeOutput(output: Output<Text>, messages: ReadonlyArray<Piece>): boolean {
+    const { held } = this
+    const referredBytes = measureReferred(output)
+    this.held = undefined
+    if (referredBytes > 0) {
+      if (held?.length !== referredBytes) return false
+      this.write(toPiece(held))
+    }
+    for (const piece of arrangeOutput(referredBytes > 0 ? skipReference(output) : output, messages)) this.write(piece)
+    return true
   }
 
   write(piece: Piece): void {

@@ -21,7 +21,7 @@ import type { ClientState } from "../state/ClientState.ts"
 import { answerGreeting } from "./answerGreeting.ts"
 import type { ClientBuffers } from "./ClientBuffers.ts"
 import { ClientInput, type Demand } from "./ClientInput.ts"
-import { arrangeOutput, ClientOutput, type OutputTarget, type Piece, toPiece } from "./ClientOutput.ts"
+import { ClientOutput, type OutputTarget, type Piece, toPiece } from "./ClientOutput.ts"
 import type { Closures } from "./Closures.ts"
 import * as Limits from "./Limits.ts"
 import { isNamed, type LogIn, type Permit, splitLogin } from "./Login.ts"
@@ -147,6 +147,10 @@ export class Connection {
     this.destroy()
   }
 
+  hold(replies: Text): void {
+    this.#output.held = replies
+  }
+
   /** `messages` are those of the same packet. */
   takeOutput(output: Output<Text>, messages: ReadonlyArray<Piece> = []): void {
     if (this.#phase === "closed") return
@@ -154,7 +158,7 @@ export class Connection {
     this.remote.takeOutput(output)
     this.#since.answer = this.#host.now()
     this.#outageMs = 0
-    for (const piece of arrangeOutput(output, messages)) this.#output.write(piece)
+    if (!this.#output.writeOutput(output, messages)) return this.expel("its replies were lost by a defect of distkv")
     if (output.close !== undefined) this.#close()
     else if (this.remote.hasGap) this.#end()
     else this.#readRequests()

@@ -201,10 +201,12 @@ export class Forwarder {
   #receive(channel: Channel, packet: Uint8Array): void {
     try {
       let published: ReadonlyArray<Piece> = []
-      for (const message of decodeAnswers(packet)) {
+      const messages = decodeAnswers(packet)
+      for (const message of messages) {
         if (message._tag !== "Published") this.#take(channel, message, published)
         else published = message.texts.map(shareMessage)
       }
+      if (messages[0]?._tag === "Hold") channel.send(encodePacket([{ _tag: "Receipt" }]))
       this.#crowding.limit()
     } catch (error) {
       this.#host.fork(Effect.logError(`the answers of Redis' owner ${channel.peer} cannot be delivered`, error))
@@ -226,6 +228,8 @@ export class Forwarder {
         // The owner may be waiting for this, and it also counts what it has dropped for a client that it closes.
         if (this.#outputs.bytes >= confirmBytes || message.close !== undefined) this.#hasMessages.openUnsafe()
         return this.#connections.get(message.id)?.takeOutput(message, published)
+      case "Hold":
+        return this.#connections.get(message.id)?.hold(message.texts[0])
       case "Welcome":
         return this.#join(channel, message)
       case "Registration":
@@ -256,7 +260,15 @@ export class Forwarder {
     this.#term = null
     this.awaitsWelcome = false
     const { budget: { clientBytes }, outageTimeoutMs } = this.#host
-    this.post({ _tag: "Hello", run, isRegistered, outageTimeoutMs, takesPublished: true, clientBytes })
+    this.post({
+      _tag: "Hello",
+      run,
+      isRegistered,
+      outageTimeoutMs,
+      takesPublished: true,
+      holdsReplies: true,
+      clientBytes
+    })
     for (const connection of this.#connections.values()) connection.joinOwner(isSeamless)
   }
 

@@ -28,10 +28,10 @@ const runner = new Runner({
 })
 
 const listBuffers = (name: ToThread[0], result: unknown): Array<Uint8Array | undefined> => {
-  if (name === "sliceImage") return [result as Uint8Array | undefined]
+  if (name === "sliceImage" || name === "storeHeldReplies") return [result as Uint8Array | undefined]
   if (name !== "runBatch" && name !== "runReads") return []
-  const { early, effects, packets } = result as Answers & Partial<Batch>
-  return [effects, ...[...packets, ...early?.packets ?? []].map(([, packet]) => packet)]
+  const { early, effects, holds = [], packets } = result as Answers & Partial<Batch>
+  return [effects, ...[...packets, ...holds, ...early?.packets ?? []].map(([, packet]) => packet)]
 }
 
 /** The calls that have arrived, and the collection for which they wait. */

@@ -11,8 +11,9 @@ import { InvalidEffects } from "../keyspace/EffectCodec.ts"
 import { MiB } from "../protocol/Limits.ts"
 import { ampleRoom, type Capacity, type Room } from "../state/Capacity.ts"
 import type { EngineHost, EngineOptions, EngineStats, KeyLimit } from "../state/EngineOptions.ts"
-import { Clients, type Outputs } from "./Clients.ts"
+import { Clients } from "./Clients.ts"
 import { Inbox, type Input } from "./Inbox.ts"
+import type { Outputs } from "./Outbox.ts"
 
 /** The real memory of the process. */
 export interface MemoryGauge {
@@ -71,6 +72,8 @@ export interface Batch extends Answers {
   readonly effects: Uint8Array | undefined
   /** The replies that do not depend on those effects. */
   readonly early: Answers | undefined
+  /** The replies to which the effects and the packets only refer. See `sendHolds`. */
+  readonly holds: Answers["packets"]
   /** The time until there is work without further input; 0 if there is some now. */
   readonly idleMs: number
   readonly isAskedToResign: boolean
@@ -148,18 +151,25 @@ export class Runner {
     const end = monotonicMs() + batchMs
     clients.execute(readTime, ([name], channel) => {
       if (!isNamed(name, "publish") && !isNamed(name, "ping") && !isNamed(name, "spublish")) readers.add(channel)
-      return engine.pendingBytes < batchEffectBytes && clients.outputBytes < batchOutputBytes && monotonicMs() < end
+      return engine.pendingBytes < batchEffectBytes && clients.outbox.bytes < batchOutputBytes && monotonicMs() < end
     })
-    const { early, outputs } = clients.takeOutput(engine.pendingBytes > 0)
+    const { early, holds, outputs } = clients.takeOutput()
     clients.runs.removeUnneeded(now)
     return {
       ...this.#encode(outputs, readers),
       effects: engine.takeEffects(),
       early: early === undefined || early.size === 0 ? undefined : this.#encode(early, early.keys()),
+      holds: holds.size === 0 ? [] : this.#encode(holds, []).packets,
       idleMs: clients.hasReady ? 0 : Math.max(0, engine.nextTickAt() - readTime()),
       isAskedToResign: this.#inbox.isAskedToResign,
       stats: this.#readStats()
     }
+  }
+
+  /** Returns what must be appended to the last batch's effects if these replicas may lack its `holds`. */
+  storeHeldReplies(channels: ReadonlyArray<number>): Uint8Array {
+    this.#clients.runs.replaceReferences(channels)
+    return this.#engine.takeEffects()!
   }
 
   /** Answers reads of other keys while the last batch is being committed. It changes nothing that is replicated. */
@@ -169,9 +179,9 @@ export class Runner {
     this.#inbox.take(inputs, now, { isCommitting: true })
     const isDone = clients.readEarly(
       () => now + Math.floor(elapsedMs() - began),
-      () => clients.outputBytes < batchOutputBytes && monotonicMs() < end
+      () => clients.outbox.bytes < batchOutputBytes && monotonicMs() < end
     )
-    const outputs = clients.takeEarlyOutput()
+    const outputs = clients.outbox.takeEarly()
     const needsBatch = clients.hasWork || this.#inbox.hasDeferred
     return { ...this.#encode(outputs, outputs.keys()), hasMore: !isDone, needsBatch }
   }

@@ -13,7 +13,15 @@
 import { maxStoredReplyBytes } from "../connections/Limits.ts"
 import type { Engine } from "../engine/Engine.ts"
 import type { Confirm, Hello, Registration } from "../forwarding/Messages.ts"
-import { describeSubscribed, measureReplies, measureSubscribed, type StoredClient } from "../keyspace/RunTable.ts"
+import { referTo } from "../forwarding/ReplyReference.ts"
+import {
+  describeSubscribed,
+  measureReplies,
+  measureSubscribed,
+  type Replies,
+  type StoredClient,
+  writeWithoutReplies
+} from "../keyspace/RunTable.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { SentOutputs } from "./SentOutputs.ts"
 import { UnconfirmedReplies, type Written } from "./UnconfirmedReplies.ts"
@@ -42,6 +50,8 @@ export class ServedRuns {
   /** Since when this owner has missed each run. One that has left is missed since ever. */
   readonly #absentSince = new Map<Bytes, number>()
   #searchedAt = -Infinity
+  /** What the last batch would have stored without references. */
+  #referred: Array<readonly [channel: number, written: Written]> = []
 
   /** `maxStoredBytes` is for the replies of all connections together. */
   constructor(engine: () => Engine, maxStoredBytes: number) {
@@ -121,12 +131,40 @@ export class ServedRuns {
   }
 
   /** Call it for each `Output` at the end of a batch, in their order. */
-  noteOutput(channel: number, replies: UnconfirmedReplies, hasChangedState: boolean, isEarly: boolean): void {
+  noteOutput(channel: number, replies: UnconfirmedReplies, isEarly: boolean): void {
+    this.#byChannel.get(channel)?.unconfirmed.add({ replies, upTo: replies.answered }, isEarly)
+  }
+
+  store(channel: number, written: Written): void {
     const run = this.#byChannel.get(channel)
-    const written = replies.endBatch(hasChangedState)
-    if (run === undefined) return
-    run.unconfirmed.add({ replies, upTo: replies.answered }, isEarly)
-    if (written !== undefined && run.standing === "registered") this.#store(run, replies, written)
+    if (run?.standing === "registered") this.#store(run, written)
+  }
+
+  /** False on a full disk, where `replaceReferences` might find no room. */
+  takesReferences(channel: number): boolean {
+    return this.#byChannel.get(channel)?.standing === "registered" && this.#roomBytes === Infinity
+  }
+
+  /**
+   * Stores a reference to the replies of this batch, and returns it. The replica's receipt for them also confirms all
+   * earlier replies, so those are dropped. Without that receipt, `replaceReferences` must be called before the commit.
+   */
+  storeReference(channel: number, written: Written): Bytes {
+    const run = this.#byChannel.get(channel)!
+    const { from, text, to } = written.replies.at(-1)!
+    const reference = referTo(text)
+    this.#referred.push([channel, { ...written, replies: [...this.#findKept(run, written), ...written.replies] }])
+    this.#store(run, { ...written, confirmed: from, replies: [{ from, to, text: reference }] })
+    return reference
+  }
+
+  /** Stores the replies themselves in the place of this batch's references. */
+  replaceReferences(channels: ReadonlyArray<number>): void {
+    for (const [channel, written] of this.#referred) if (channels.includes(channel)) this.store(channel, written)
+  }
+
+  beginBatch(): void {
+    if (this.#referred.length > 0) this.#referred = []
   }
 
   /** Adds the removals to a batch that needs a commit anyway. A full disk keeps its room for requests. */
@@ -153,6 +191,7 @@ export class ServedRuns {
   /** Ends the work as the owner. */
   clear(): void {
     for (const map of [this.#byChannel, this.#registrations, this.#absentSince]) map.clear()
+    this.#referred = []
   }
 
   /** What a full disk has left for the replies of one more change. */
@@ -170,18 +209,21 @@ export class ServedRuns {
     return this.#engine().runs.all.get(id)?.clients.get(client)
   }
 
-  #store(run: ServedRun, { client, confirmed }: UnconfirmedReplies, { replies, settings, subscribed }: Written): void {
+  /** The stored replies that the replica may still lack. */
+  #findKept(run: ServedRun, { client, confirmed }: Written): ReadonlyArray<Replies> {
+    return this.#findStored(run, client)?.replies.filter(({ to }) => to > confirmed) ?? []
+  }
+
+  #store(run: ServedRun, written: Written): void {
+    const { client, confirmed, replies, settings, subscribed } = written
     const engine = this.#engine()
     run.obsolete.delete(client)
-    const kept = this.#findStored(run, client)?.replies.filter(({ to }) => to > confirmed) ?? []
+    const kept = this.#findKept(run, written)
     const bytes = measureReplies(replies) + measureSubscribed(subscribed) + replies.length * settings[2].length
     const fits = measureReplies(kept) + bytes <= maxStoredReplyBytes &&
       engine.runs.bytes + bytes <= this.#maxStoredBytes &&
       bytes + (replies.length - 1) * changeBytes <= this.#roomBytes
-    if (!fits) {
-      const { to } = replies.at(-1)!
-      return engine.changeRuns(["storeReplies", run.id, client, to, to, to, "", 0, 2, "", 0])
-    }
+    if (!fits) return engine.changeRuns(writeWithoutReplies(run.id, client, replies.at(-1)!.to))
     for (const { from, text, to } of replies) {
       engine.changeRuns(["storeReplies", run.id, client, confirmed, from, to, text, ...settings])
     }

@@ -25,6 +25,8 @@ export interface Hello {
   readonly takesPublished?: boolean | undefined
   /** Its memory for the input and output of clients. Above that, it closes those who do not read. */
   readonly clientBytes?: number | undefined
+  /** It understands `Hold`. */
+  readonly holdsReplies?: boolean | undefined
 }
 
 /** The requests of a connection have numbers from 1, and follow this message without them. */
@@ -72,6 +74,21 @@ export type ToOwner<T extends Text = Bytes> =
   | { readonly _tag: "Close"; readonly id: number }
   /** The sender leads the cluster, and is ready to take over. */
   | { readonly _tag: "Resign" }
+
+/** Tells that a packet with `Hold`s has arrived. It has a packet of its own, which the owner's node reads itself. */
+export interface Receipt {
+  readonly _tag: "Receipt"
+}
+
+/**
+ * The replies up to a client's last write, which is not committed yet. The replica keeps them until the client's next
+ * `Output`, from whichever owner, and passes them on only if that refers to them (`ReplyReference.ts`).
+ */
+export interface Hold<T extends Text = Bytes> {
+  readonly _tag: "Hold"
+  readonly id: number
+  readonly texts: readonly [T]
+}
 
 /** The encoded messages for subscribers, to which the `Output`s of the same packet refer. */
 export interface Published<T extends Text = Bytes> {
@@ -121,13 +138,14 @@ export type ToReplica<T extends Text = Bytes> =
   | Welcome
   | Registration
   | Published<T>
+  | Hold<T>
   | Output<T>
   /** The owner has resigned. No unanswered request has had an effect. */
   | { readonly _tag: "Goodbye"; readonly states: ReadonlyArray<readonly [id: number, state: ClientState]> }
 
 export const isSubscribed = (state: ClientState): boolean => subscriptionKinds.some((kind) => state[kind] !== undefined)
 
-export const encodePacket = (messages: ReadonlyArray<ToOwner<Text>> | ReadonlyArray<ToReplica>): Uint8Array => {
+export const encodePacket = (messages: ReadonlyArray<ToOwner<Text> | ToReplica | Receipt>): Uint8Array => {
   const texts: Array<Text> = []
   let textBytes = 0
   const measure = (text: Text): number => {
@@ -146,9 +164,14 @@ export const encodePacket = (messages: ReadonlyArray<ToOwner<Text>> | ReadonlyAr
   return packet
 }
 
-const readsHeader = Buffer.from(JSON.stringify([{ _tag: "Reads" }]).slice(0, -1))
+/** Recognises the first message of a packet without decoding it. */
+const beginsWith = (tag: string): (packet: Uint8Array) => boolean => {
+  const header = Buffer.from(`[{"_tag":"${tag}"`)
+  return (packet) => header.every((byte, i) => packet[4 + i] === byte)
+}
 
-export const hasReads = (packet: Uint8Array): boolean => readsHeader.every((byte, i) => packet[4 + i] === byte)
+export const hasReads: (packet: Uint8Array) => boolean = beginsWith("Reads")
+export const isReceipt: (packet: Uint8Array) => boolean = beginsWith("Receipt")
 
 const decode = (bytes: Uint8Array, readText: (packet: Buffer, start: number, end: number) => Text): Array<unknown> => {
   const packet = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)

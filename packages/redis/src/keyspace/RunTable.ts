@@ -61,6 +61,12 @@ export const describeSubscribed = (run: Bytes, client: number, subscribed: Subsc
   ...subscribed.shardChannels.length > 0 ? [["storeShardChannels", run, client, subscribed.shardChannels] as const] : []
 ]
 
+/** Stores only that this request has written, so that it is not executed again. */
+export const writeWithoutReplies = (run: Bytes, client: number, last: number): RunChange => {
+  const defaults: Settings = [0, 2, "", 0]
+  return ["storeReplies", run, client, last, last, last, "", ...defaults]
+}
+
 export interface StoredClient {
   /** The number of its last request that has written. */
   readonly last: number

@@ -22,6 +22,7 @@ import { paceWrite } from "./paceWrite.ts"
 import type { Parts } from "./Parts.ts"
 import { Reader } from "./Reader.ts"
 import type { Position } from "./Replayer.ts"
+import { sendHolds } from "./sendHolds.ts"
 import { ServedReplicas } from "./ServedReplicas.ts"
 
 /** The longest wait for replicas at a hand-over. */
@@ -49,6 +50,7 @@ export class Owner {
   /** It yields, so that the packets of one turn of the event loop form one batch. */
   readonly #nextWork = Effect.andThen(this.#hasWork.await, Effect.yieldNow)
   readonly #replicas = new ServedReplicas(
+    () => this.#parts.now(),
     () => this.#hasWork.openUnsafe(),
     () => this.#reader?.isCommitting === true ? this.#reader.noteInput() : this.#hasWork.openUnsafe()
   )
@@ -158,7 +160,9 @@ export class Owner {
       const hasRead = batch.readers.length > 0
       if (batch.effects !== undefined) {
         reader.beginCommit(batch.early, batch.idleMs === 0)
-        position = yield* this.#append(position, batch.effects)
+        const { effects, holds } = batch
+        const record = holds.length === 0 ? effects : yield* sendHolds(this.#parts, this.#replicas, batch, effects)
+        position = yield* this.#append(position, record)
       }
       replayer.position = position
       replayer.stats = batch.stats

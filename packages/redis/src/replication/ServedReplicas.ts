@@ -1,23 +1,31 @@
-/** The owner's ends of the channels. It only collects their packets, which the runner reads. */
+/** The owner's ends of the channels. It counts receipts, and collects the other packets for the runner. */
+import { Latch } from "effect"
 import type { Input } from "../execution/Inbox.ts"
 import type { Answers, Runner } from "../execution/Runner.ts"
 import type { Channel, UseChannel } from "../forwarding/Channels.ts"
-import { encodePacket, type Welcome } from "../forwarding/Messages.ts"
+import { encodePacket, isReceipt, type Welcome } from "../forwarding/Messages.ts"
+import { Receipts } from "./Receipts.ts"
 
 interface Replica {
   readonly channel: Channel
   /** `promised` follows a seamless `Welcome`, and `joined` the replica's first packet. */
   phase: "new" | "welcomed" | "promised" | "joined"
+  readonly receipts: Receipts
+  inputAt: number
 }
 
 export class ServedReplicas {
   readonly inputs: Array<Input> = []
+  /** Opens when a packet arrives, or a channel opens or closes. */
+  readonly hasNews: Latch.Latch = Latch.makeUnsafe(false)
+  readonly #now: () => number
   readonly #replicas = new Map<number, Replica>()
   readonly #onChange: () => void
   readonly #onInput: () => void
   #lastNumber = 0
 
-  constructor(onChange: () => void, onInput: () => void = onChange) {
+  constructor(now: () => number, onChange: () => void, onInput: () => void = onChange) {
+    this.#now = now
     this.#onInput = onInput
     this.#onChange = onChange
   }
@@ -35,16 +43,23 @@ export class ServedReplicas {
     // A replica may notice the loss of its earlier channel first.
     this.#close((earlier) => earlier.channel.peer === channel.peer)
     const number = ++this.#lastNumber
-    const replica: Replica = { channel, phase: "new" }
+    const replica: Replica = { channel, phase: "new", receipts: new Receipts(), inputAt: -Infinity }
     const take = (packet: Uint8Array | null): void => {
       if (packet === null) this.#replicas.delete(number)
       replica.phase = "joined"
+      replica.inputAt = this.#now()
       this.inputs.push([number, packet])
       this.#onInput()
     }
+    const receive = (packet: Uint8Array | null): void => {
+      if (packet !== null && isReceipt(packet)) replica.receipts.take(this.#now())
+      else take(packet)
+      this.hasNews.openUnsafe()
+    }
     this.#replicas.set(number, replica)
     this.#onChange()
-    return { receive: take, closed: () => take(null) }
+    this.hasNews.openUnsafe()
+    return { receive, closed: () => receive(null) }
   }
 
   /** Welcomes the new replicas. Those in `awaited` are promised that no command runs before they have joined. */
@@ -65,6 +80,17 @@ export class ServedReplicas {
   /** Undefined if the channel has closed. */
   peerOf(number: number): string | undefined {
     return this.#replicas.get(number)?.channel.peer
+  }
+
+  /** Undefined if the channel has closed. */
+  receiptsOf(number: number): Receipts | undefined {
+    return this.#replicas.get(number)?.receipts
+  }
+
+  /** Whether a packet of another channel waits for the runner, or has arrived `since` that time. */
+  hasOtherInput(number: number, since: number): boolean {
+    return this.inputs.some(([other]) => other !== number) ||
+      [...this.#replicas].some(([other, { inputAt }]) => other !== number && inputAt >= since)
   }
 
   send({ packets }: Pick<Answers, "packets">): void {

@@ -79,7 +79,7 @@ export class SmallReplica {
   readonly logged: Array<string> = []
   readonly #peers: Array<Peer> = []
   readonly #forwarder: Forwarder
-  readonly #served = new ServedReplicas(() => {})
+  readonly #served = new ServedReplicas(() => this.now, () => {})
   readonly #runner: Runner
   #hasWork = false
 

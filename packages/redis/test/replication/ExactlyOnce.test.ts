@@ -139,6 +139,7 @@ describe.for(Object.entries(failures))("if %s before the replies arrive", ([, fa
     const { client, cluster, hold, third } = scene
     cluster.ask(client, `SET big ${"v".repeat(maxStoredReplyBytes / 2)}`)
     hold("GET big", "GET big", "INCR a")
+    assert.deepStrictEqual(cluster.ask(third, "GET a"), ["1"])
     fail(scene)
     assert.isEmpty(awaitReplies(scene, client, 3))
     assert.deepStrictEqual(cluster.ask(third, "GET a"), ["1"])

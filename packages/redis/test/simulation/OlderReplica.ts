@@ -1,8 +1,11 @@
-/** Makes a replica's channels carry only what version 0.5.0 sends and understands. */
+/** Makes a replica's channels carry only what an older version sends and understands. */
 import type { Channels } from "../../src/forwarding/Channels.ts"
 import { decodePacket, encodePacket, type ToOwner, type ToReplica } from "../../src/forwarding/Messages.ts"
 
-const known: Readonly<Record<string, ReadonlyArray<string>>> = {
+/** The fields of each message. */
+type Known = Readonly<Record<string, ReadonlyArray<string>>>
+
+export const knownTo050: Known = {
   Open: ["id", "state"],
   Request: ["id", "texts"],
   Read: ["id", "bytes"],
@@ -14,7 +17,22 @@ const known: Readonly<Record<string, ReadonlyArray<string>>> = {
   Goodbye: ["states"]
 }
 
-const reduce = (packet: Uint8Array): Uint8Array =>
+export const knownTo060: Known = {
+  ...knownTo050,
+  Hello: ["run", "isRegistered", "outageTimeoutMs", "takesPublished", "clientBytes"],
+  Open: ["id", "state", "answered", "inDoubt", "hasGap"],
+  End: ["id", "hasLeft"],
+  Confirm: ["outputs", "earlyOutputs"],
+  Reads: [],
+  Term: ["term"],
+  Leave: [],
+  Welcome: ["isSeamless", "clusterId", "storesReplies"],
+  Registration: ["outcome"],
+  Published: ["texts"],
+  Output: ["id", "texts", "answered", "close", "state", "partial", "published", "hasGap", "isEarly"]
+}
+
+const reduce = (packet: Uint8Array, known: Known): Uint8Array =>
   encodePacket(
     (decodePacket(packet) as ReadonlyArray<ToOwner | ToReplica>).filter(({ _tag }) => _tag in known).map((message) =>
       Object.fromEntries(
@@ -23,11 +41,11 @@ const reduce = (packet: Uint8Array): Uint8Array =>
     ) as Array<ToOwner>
   )
 
-export const actAsOlder = (channels: Channels): void => {
+export const actAsOlder = (channels: Channels, known: Known): void => {
   const dial = channels.dial.bind(channels)
   channels.dial = (peer, use) =>
     dial(peer, (channel) => {
-      const { closed, receive } = use({ ...channel, send: (packet) => channel.send(reduce(packet)) })
-      return { closed, receive: (packet) => receive(reduce(packet)) }
+      const { closed, receive } = use({ ...channel, send: (packet) => channel.send(reduce(packet, known)) })
+      return { closed, receive: (packet) => receive(reduce(packet, known)) }
     })
 }

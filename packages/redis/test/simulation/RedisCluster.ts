@@ -16,7 +16,7 @@ import { parseReply } from "../../src/protocol/ReplyParser.ts"
 import { type RedisReplica, startReplica } from "../../src/RedisReplica.ts"
 import type { JournalSizes } from "../../src/replication/Parts.ts"
 import type { EvictionPolicy } from "../../src/state/EngineOptions.ts"
-import { actAsOlder } from "./OlderReplica.ts"
+import { actAsOlder, knownTo050, knownTo060 } from "./OlderReplica.ts"
 import { type Host, SimLanes } from "./SimLanes.ts"
 
 export interface RedisClusterOptions extends SimClusterOptions, Partial<JournalSizes> {
@@ -24,6 +24,8 @@ export interface RedisClusterOptions extends SimClusterOptions, Partial<JournalS
   readonly without?: ReadonlyArray<string>
   /** The nodes whose clients reach the owner as in version 0.5.0. That needs level 1. */
   readonly older?: ReadonlyArray<string>
+  /** The same for version 0.6.0. */
+  readonly previous?: ReadonlyArray<string>
   readonly stop?: Partial<StopOptions>
   readonly outageTimeoutMs?: number
   readonly budget?: MemoryBudget
@@ -188,7 +190,8 @@ export class RedisCluster {
       const { nodeId: id } = yield* kv.status
       if (without.includes(id)) return
       const [host, channels] = [this.sim.node(id).host!, new Channels()]
-      if (options.older?.includes(id) === true) actAsOlder(channels)
+      if (options.older?.includes(id) === true) actAsOlder(channels, knownTo050)
+      if (options.previous?.includes(id) === true) actAsOlder(channels, knownTo060)
       const clock = yield* Clock.Clock
       const run = this.#makeRunner(id, clock, options)
       // A defect is logged together with what was thrown.

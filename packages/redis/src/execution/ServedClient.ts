@@ -1,0 +1,82 @@
+/** What the owner knows of a replica and of each of its clients, beside their state in the engine. */
+import type { Hello, Open, Output, PublishedRange } from "../forwarding/Messages.ts"
+import type { StoredClient } from "../keyspace/RunTable.ts"
+import type { Bytes, Request } from "../protocol/Bytes.ts"
+import type { ClientState } from "../state/ClientState.ts"
+import { Backlog, type Unread } from "./Backlog.ts"
+import { PublishedMessages } from "./PublishedMessages.ts"
+import type { UnconfirmedReplies } from "./UnconfirmedReplies.ts"
+
+/** The clients behind one channel. */
+export class ServedReplica {
+  readonly channel: number
+  /** Undefined if it runs 0.5.0. */
+  readonly hello: Hello | undefined
+  readonly clients: Set<ServedClient> = new Set()
+  readonly backlog: Backlog
+  /** Undefined if the replica needs a copy of a message for each receiver. */
+  readonly published: PublishedMessages | undefined
+
+  /** `clientBytes` is the owner's memory for the input and output of clients. */
+  constructor(channel: number, hello: Hello | undefined, clientBytes: number) {
+    this.channel = channel
+    this.hello = hello
+    this.backlog = new Backlog(clientBytes, hello?.clientBytes)
+    this.published = hello?.takesPublished === true ? new PublishedMessages() : undefined
+  }
+}
+
+export class ServedClient {
+  readonly id: number
+  readonly replica: ServedReplica
+  readonly requests: Array<Request> = []
+  /** Undefined if its replica runs 0.5.0. */
+  readonly replies: UnconfirmedReplies | undefined
+  /** So many of its next requests were answered from the journal. */
+  stored = 0
+  /** It has missed messages, so it gets no more. */
+  hasGap: boolean
+  awaitsReply = false
+  /** After `ended`, it sends no more. After `left`, it does not wait for replies either. */
+  input: "open" | "ended" | "left" = "open"
+  readonly unread: Unread = { bytes: 0, sharedBytes: 0, unsentBytes: 0, isSubscriber: false }
+  /** A replica that got a message of its last request while it was congested. */
+  congested: Backlog | undefined
+  /** These four become its next `Output`. */
+  text: Bytes = ""
+  published: Array<PublishedRange> | undefined
+  answered = 0
+  close: Output["close"]
+  readonly #inDoubt: number
+
+  constructor(replica: ServedReplica, open: Open, replies: UnconfirmedReplies | undefined) {
+    this.id = open.id
+    this.replica = replica
+    this.replies = replies
+    this.hasGap = open.hasGap ?? false
+    this.#inDoubt = open.inDoubt ?? 0
+  }
+
+  /** The number of its oldest unanswered request. */
+  get requestNumber(): number {
+    return (this.replies?.answered ?? 0) + 1
+  }
+
+  /** Whether an earlier owner may have executed that request. */
+  get isRepeating(): boolean {
+    return this.requestNumber <= this.#inDoubt
+  }
+
+  /** Whether that request must wait until a replica has taken more of its output. */
+  get isHeldBack(): boolean {
+    return this.replica.backlog.holdsBack(this.unread) || this.congested?.isCongested === true
+  }
+}
+
+/** The state after a client's last stored write, given the one that its replica knows. */
+export const resumeState = (state: ClientState, { settings, subscribed }: StoredClient): ClientState => {
+  const [database, protocol, name, watching] = settings
+  const lists = Object.entries(subscribed ?? {}).map(([kind, names]) => [kind, names.length > 0 ? names : undefined])
+  const resumed = { database, protocol: protocol as 2 | 3, name, watching: watching === 1 }
+  return { ...state, ...resumed, ...Object.fromEntries(lists), transaction: undefined, blocked: undefined }
+}

@@ -25,7 +25,7 @@ import { ClientOutput, type OutputTarget, type Piece, toPiece } from "./ClientOu
 import type { Closures } from "./Closures.ts"
 import * as Limits from "./Limits.ts"
 import { isNamed, type LogIn, type Permit, splitLogin } from "./Login.ts"
-import { type OwnerLink, RemoteClient } from "./RemoteClient.ts"
+import { type OwnerLink, type OwnerLoss, RemoteClient } from "./RemoteClient.ts"
 
 /** The listener calls the connection's `receive`, `endInput` and `destroy` for the events of this socket. */
 export interface ClientSocket {
@@ -164,10 +164,10 @@ export class Connection {
     else this.#readRequests()
   }
 
-  loseOwner(isOrderly: boolean): void {
+  loseOwner(loss: OwnerLoss): void {
     const { remote } = this
     if (this.#phase === "closed") return
-    if (!remote.loseOwner(isOrderly) || (remote.hasGap && remote.size === 0)) this.#close()
+    if (!remote.loseOwner(loss) || (remote.hasGap && remote.size === 0)) this.#close()
   }
 
   /** The journal may lack the replies of earlier owners. Only a closed connection says that an outcome is unknown. */

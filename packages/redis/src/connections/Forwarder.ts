@@ -7,6 +7,7 @@
 import { Effect, Latch } from "effect"
 import { isPlainRead } from "../commands/Table.ts"
 import type { Channel, Channels } from "../forwarding/Channels.ts"
+import { DeliveredMessages } from "../forwarding/DeliveredMessages.ts"
 import {
   decodeAnswers,
   encodePacket,
@@ -49,6 +50,8 @@ export class Forwarder {
   /** Set from the owner's `Welcome` until its end. */
   #channel: Channel | null = null
   #takesRequests = false
+  #ownerGivesIds = false
+  readonly #delivered = new DeliveredMessages()
   #outbox: Array<ToOwner<Text>> = []
   /** The `Output`s of this channel, and the size of those that the owner was not told of. */
   #outputs = { count: 0, early: 0, isConfirmed: true, bytes: 0 }
@@ -203,8 +206,8 @@ export class Forwarder {
       let published: ReadonlyArray<Piece> = []
       const messages = decodeAnswers(packet)
       for (const message of messages) {
-        if (message._tag !== "Published") this.#take(channel, message, published)
-        else published = message.texts.map(shareMessage)
+        if (message._tag === "Published") published = message.texts.map(shareMessage)
+        this.#take(channel, message, published)
       }
       if (messages[0]?._tag === "Hold") channel.send(encodePacket([{ _tag: "Receipt" }]))
       this.#crowding.limit()
@@ -214,11 +217,7 @@ export class Forwarder {
     }
   }
 
-  #take(
-    channel: Channel,
-    message: Exclude<ToReplica<Text>, { _tag: "Published" }>,
-    published: ReadonlyArray<Piece>
-  ): void {
+  #take(channel: Channel, message: ToReplica<Text>, published: ReadonlyArray<Piece>): void {
     switch (message._tag) {
       case "Output":
         this.answered += message.answered
@@ -228,6 +227,8 @@ export class Forwarder {
         // The owner may be waiting for this, and it also counts what it has dropped for a client that it closes.
         if (this.#outputs.bytes >= confirmBytes || message.close !== undefined) this.#hasMessages.openUnsafe()
         return this.#connections.get(message.id)?.takeOutput(message, published)
+      case "Published":
+        return this.#delivered.update(message.ids)
       case "Hold":
         return this.#connections.get(message.id)?.hold(message.texts[0])
       case "Welcome":
@@ -241,7 +242,7 @@ export class Forwarder {
     }
   }
 
-  #join(channel: Channel, { clusterId, isSeamless, storesReplies = false }: Welcome): void {
+  #join(channel: Channel, { clusterId, givesIds = false, isSeamless, storesReplies = false }: Welcome): void {
     if (this.#run?.clusterId !== clusterId) this.#run = null
     // The ids of clients are random and never repeat, so one of them serves as that of the run.
     const { id: run, isRegistered } = this.#run ??= {
@@ -255,20 +256,14 @@ export class Forwarder {
       }
     }
     this.#channel = channel
+    this.#ownerGivesIds = givesIds
     this.#takesRequests = isRegistered || !storesReplies
     this.#outputs = { count: 0, early: 0, isConfirmed: true, bytes: 0 }
     this.#term = null
     this.awaitsWelcome = false
     const { budget: { clientBytes }, outageTimeoutMs } = this.#host
-    this.post({
-      _tag: "Hello",
-      run,
-      isRegistered,
-      outageTimeoutMs,
-      takesPublished: true,
-      holdsReplies: true,
-      clientBytes
-    })
+    const offers = { takesPublished: true, holdsReplies: true, delivered: this.#delivered.list() }
+    this.post({ _tag: "Hello", run, isRegistered, outageTimeoutMs, clientBytes, ...offers })
     for (const connection of this.#connections.values()) connection.joinOwner(isSeamless)
   }
 
@@ -288,6 +283,7 @@ export class Forwarder {
     this.#channel = null
     this.#takesRequests = false
     this.#outbox = []
-    for (const connection of this.#connections.values()) connection.loseOwner(isOrderly)
+    const loss = { isOrderly, gaveIds: this.#ownerGivesIds }
+    for (const connection of this.#connections.values()) connection.loseOwner(loss)
   }
 }

@@ -16,6 +16,14 @@ export interface OwnerLink {
   readonly takesRequests: () => boolean
 }
 
+/** How the channel to an owner has ended. */
+export interface OwnerLoss {
+  /** No unanswered request has had an effect. */
+  readonly isOrderly: boolean
+  /** That owner gave ids to messages. */
+  readonly gaveIds: boolean
+}
+
 /** A prefix, and the queue's name in base64. Under other prefixes, too many ordinary names look like that. */
 const workerName = /^(?:\{?bull\}?:[A-Za-z\d+/]+=*|.+:[A-Za-z\d+/]+=+|.+:[A-Za-z\d+/]+=*:w:.+)$/
 
@@ -30,8 +38,8 @@ export class RemoteClient {
   readonly #id: number
   readonly #link: OwnerLink
   readonly #unanswered: Array<RawRequest> = []
-  /** The numbers of the last request that was answered, that this owner has got, and that earlier ones may have run. */
-  readonly #last = { answered: 0, sent: 0, inDoubt: 0 }
+  /** The numbers of the last request that this owner has got, and of those that `Open` names. */
+  readonly #last = { sent: 0, answered: 0, inDoubt: 0, withoutIds: 0 }
   #isOpen = false
   #end: { hasLeft: boolean; isSent: boolean } | null = null
   /** The owners that have failed with the oldest unanswered request. */
@@ -124,11 +132,12 @@ export class RemoteClient {
   }
 
   /** Returns whether the connection can go on. Without a `Goodbye`, the requests that were sent may have run. */
-  loseOwner(isOrderly: boolean): boolean {
+  loseOwner({ gaveIds, isOrderly }: OwnerLoss): boolean {
     const last = this.#last
     if (!isOrderly) {
       if (last.sent > last.answered && ++this.#losses >= maxLosses) return false
       last.inDoubt = Math.max(last.inDoubt, last.sent)
+      if (!gaveIds) last.withoutIds = Math.max(last.withoutIds, last.sent)
       this.hasGap ||= this.state.isSubscribed
     }
     last.sent = last.answered
@@ -145,8 +154,8 @@ export class RemoteClient {
   }
 
   #open(): void {
-    const { answered, inDoubt } = this.#last
-    const numbers = this.hasBegun && { answered, inDoubt, hasGap: this.hasGap }
+    const { answered, inDoubt, withoutIds } = this.#last
+    const numbers = this.hasBegun && { answered, inDoubt, withoutIds, hasGap: this.hasGap }
     this.#isOpen = true
     this.#link.post({ _tag: "Open", id: this.#id, state: this.state.read(), ...numbers })
   }

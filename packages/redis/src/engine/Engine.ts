@@ -39,9 +39,9 @@ export interface Engine {
    * Executes a request of a connected client, and then the blocked requests that it has made ready. Returns false if it
    * blocks. Its reply then comes during a later `execute` or `tick`, and the client's next requests must wait for that.
    *
-   * A request that `isRepeated` may have published already, so it delivers no message unless it changes a key.
+   * A request that `isMuted` may have published already, so it delivers no message unless it changes a key.
    */
-  execute(client: number, request: Request, now: number, isRepeated?: boolean): boolean
+  execute(client: number, request: Request, now: number, isMuted?: boolean): boolean
   /**
    * Answers a request while the effects that were taken last are being committed, if it only reads, and none of their
    * keys. Otherwise it returns false, and nothing has happened. Call it only if `mayReadEarly`.

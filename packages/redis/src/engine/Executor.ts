@@ -98,13 +98,13 @@ class Executor implements Engine {
     server.clients.delete(id)
   }
 
-  execute(id: number, given: Request, now: number, isRepeated: boolean = false): boolean {
+  execute(id: number, given: Request, now: number, isMuted: boolean = false): boolean {
     const { server } = this
     const client = this.findClient(id)
     const { resumed } = client
     const request = resumed?.request ?? given
     server.keyspace.now = now
-    const result = this.runAsUnit(client, () => dispatch(client, request, this.diskLimit !== null), isRepeated)
+    const result = this.runAsUnit(client, () => dispatch(client, request, this.diskLimit !== null), isMuted)
     client.resumed = undefined
     if (resumed !== undefined || result instanceof Wait) server.changedClients.add(id)
     if (result instanceof Wait) {
@@ -159,7 +159,7 @@ class Executor implements Engine {
     timeLimit.restart()
     if (this.nextSweepAt <= now && deleteExpired(keyspace, expiriesPerTick) < expiriesPerTick) this.sweptAt = now
     this.keepChanges()
-    for (const { bytes, client } of subscriptions.takeDeliveries()) this.host.push(client.id, bytes)
+    for (const { bytes, client } of subscriptions.takeDeliveries()) this.host.push(client.id, bytes, true)
     this.settle()
   }
 
@@ -223,7 +223,7 @@ class Executor implements Engine {
   private runAsUnit(
     client: Client,
     run: () => Reply | Wait | undefined,
-    isRepeated: boolean = false
+    isMuted: boolean = false
   ): Bytes | Wait | undefined {
     const { db, protocol, server: { activity, keyspace, subscriptions, timeLimit } } = client
     timeLimit.restart()
@@ -251,9 +251,11 @@ class Executor implements Engine {
     const deliveries = subscriptions.takeDeliveries()
     if (deliveries.length === 0) return output
     const isPublish = client.lastCommand === "publish" || client.lastCommand === "spublish"
-    const isMuted = isRepeated && !this.hasWritten
-    for (const one of deliveries) if (one.isEvent || !isMuted) this.host.push(one.client.id, one.bytes)
-    if (isMuted) return isPublish ? encodeReply(0, protocol) : output
+    for (const one of deliveries) {
+      const isOfChange = one.isEvent || this.hasWritten
+      if (isOfChange || !isMuted) this.host.push(one.client.id, one.bytes, isOfChange)
+    }
+    if (isMuted && !this.hasWritten) return isPublish ? encodeReply(0, protocol) : output
     // If it ran again, a script or transaction might change a key, and so deliver its messages twice.
     this.hasWritten ||= !isPublish && !this.isDiskFull && deliveries.some(({ isEvent }) => !isEvent)
     return output

@@ -100,7 +100,7 @@ export class Clients implements Omit<EngineHost, "log"> {
       this.#running = client
       client.congested = undefined
       client.awaitsReply = true
-      if (!this.#engine().execute(client.id, request, now(), client.isRepeating)) this.#schedule(client)
+      if (!this.#engine().execute(client.id, request, now(), client.isMuted)) this.#schedule(client)
       this.#removeClosed()
       if (!goesOn(request, client.replica.channel)) return
     }
@@ -135,12 +135,13 @@ export class Clients implements Omit<EngineHost, "log"> {
     this.#schedule(client)
   }
 
-  push(id: number, bytes: Bytes): void {
+  push(id: number, bytes: Bytes, isOfChange: boolean): void {
     const client = this.#byId.get(id)!
     const { backlog, published } = client.replica
     if (client.hasGap) return
-    this.outbox.add(client)
     if (client.close === "now" || client.unread.bytes >= backlog.maxUnreadBytes) return this.#close(client, "now")
+    if (!isOfChange && !this.#running!.publishesTo(client.replica)) return
+    this.outbox.add(client)
     if (published === undefined) return this.#write(client, bytes, "message")
     const isNew = published.add(bytes, client.text.length, client.published ??= [])
     this.#countOutput(client, bytes.length, isNew || bytes.length < sharedMessageBytes ? "message" : "sharedMessage")

@@ -100,7 +100,7 @@ export class Outbox {
         post(holds, client, { _tag: "Hold", id: client.id, texts: [text] })
         client.text = this.#runs.storeReference(channel, written) + client.text.slice(text.length)
       } else if (written !== undefined) this.#runs.store(channel, written)
-      if (published?.hasAny === true) post(outputs, client, published.take())
+      if (published?.hasAny === true) post(outputs, client, published.take((id) => this.#runs.mayBeRepeated(id)))
       post(outputs, client, this.#takeOutput(client, state, undefined))
       this.postpone(client)
     }

@@ -1,12 +1,34 @@
 /** The messages that one batch has published for one replica. Each is sent once, and its receivers refer to it. */
+import { DeliveredMessages, type MessageId } from "../forwarding/DeliveredMessages.ts"
 import type { Published, PublishedRange } from "../forwarding/Messages.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 
+/** Unneeded ids are looked for when their number has doubled, and is at least this. */
+const leastIdsToSearch = 64
+
 export class PublishedMessages {
   readonly #texts: Array<Bytes> = []
+  /** A copy of the replica's record as of the last batch, if it keeps one. */
+  readonly #delivered: DeliveredMessages | undefined
+  /** The last id of each connection that has published in this batch. */
+  readonly #ids = new Map<number, MessageId>()
+  #idsToSearch = leastIdsToSearch
+
+  constructor(delivered: ReadonlyArray<MessageId> | undefined) {
+    this.#delivered = delivered && new DeliveredMessages()
+    this.#delivered?.update(delivered)
+  }
 
   get hasAny(): boolean {
     return this.#texts.length > 0
+  }
+
+  /** Returns false if the replica may have got the messages of this request before. Otherwise one must be added. */
+  admit(id: MessageId, isRepeated: boolean): boolean {
+    if (this.#delivered === undefined) return !isRepeated
+    if (isRepeated && this.#delivered.has(id)) return false
+    this.#ids.set(id[1], id)
+    return true
   }
 
   /** Adds a message to the `ranges` of a client whose replies end `at` that offset. Returns whether it is new. */
@@ -26,7 +48,21 @@ export class PublishedMessages {
     return index === count
   }
 
-  take(): Published {
-    return { _tag: "Published", texts: this.#texts.splice(0) }
+  take(mayBeRepeated: (id: MessageId) => boolean): Published {
+    return { _tag: "Published", texts: this.#texts.splice(0), ids: this.#takeIds(mayBeRepeated) }
+  }
+
+  #takeIds(mayBeRepeated: (id: MessageId) => boolean): Array<MessageId> | undefined {
+    const delivered = this.#delivered
+    if (delivered === undefined || this.#ids.size === 0) return undefined
+    const added = [...this.#ids.values()]
+    this.#ids.clear()
+    delivered.update(added)
+    if (delivered.size < this.#idsToSearch) return added
+    const unneeded = delivered.list().filter((id) => !mayBeRepeated(id))
+    const removals = unneeded.map(([run, client]): MessageId => [run, client, 0])
+    delivered.update(removals)
+    this.#idsToSearch = Math.max(2 * delivered.size, leastIdsToSearch)
+    return [...added, ...removals]
   }
 }

@@ -103,7 +103,7 @@ export class Runner {
     this.#inbox = new Inbox(clients, () => this.#engine)
     const host: EngineHost = {
       reply: (id, bytes, writer, isIndependent) => clients.reply(id, bytes, writer, isIndependent),
-      push: (id, bytes) => clients.push(id, bytes),
+      push: (id, bytes, isOfChange) => clients.push(id, bytes, isOfChange),
       close: (id) => clients.close(id),
       log: this.#options.log
     }

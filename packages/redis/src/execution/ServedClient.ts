@@ -22,7 +22,7 @@ export class ServedReplica {
     this.channel = channel
     this.hello = hello
     this.backlog = new Backlog(clientBytes, hello?.clientBytes)
-    this.published = hello?.takesPublished === true ? new PublishedMessages() : undefined
+    this.published = hello?.takesPublished === true ? new PublishedMessages(hello.delivered) : undefined
   }
 }
 
@@ -48,6 +48,7 @@ export class ServedClient {
   answered = 0
   close: Output["close"]
   readonly #inDoubt: number
+  readonly #withoutIds: number
 
   constructor(replica: ServedReplica, open: Open, replies: UnconfirmedReplies | undefined) {
     this.id = open.id
@@ -55,6 +56,7 @@ export class ServedClient {
     this.replies = replies
     this.hasGap = open.hasGap ?? false
     this.#inDoubt = open.inDoubt ?? 0
+    this.#withoutIds = open.withoutIds ?? this.#inDoubt
   }
 
   /** The number of its oldest unanswered request. */
@@ -62,14 +64,22 @@ export class ServedClient {
     return (this.replies?.answered ?? 0) + 1
   }
 
-  /** Whether an earlier owner may have executed that request. */
-  get isRepeating(): boolean {
-    return this.requestNumber <= this.#inDoubt
+  /** Whether an earlier owner may have delivered that request's messages without an id. */
+  get isMuted(): boolean {
+    return this.requestNumber <= this.#withoutIds
   }
 
   /** Whether that request must wait until a replica has taken more of its output. */
   get isHeldBack(): boolean {
     return this.replica.backlog.holdsBack(this.unread) || this.congested?.isCongested === true
+  }
+
+  /** Whether a message of that request goes to this replica, which is then told its id. */
+  publishesTo({ published }: ServedReplica): boolean {
+    const { id, replica: { hello }, requestNumber } = this
+    const isRepeated = requestNumber <= this.#inDoubt
+    if (published === undefined || hello === undefined) return !isRepeated
+    return published.admit([hello.run, id, requestNumber], isRepeated)
   }
 }
 

@@ -12,6 +12,7 @@
  */
 import { maxStoredReplyBytes } from "../connections/Limits.ts"
 import type { Engine } from "../engine/Engine.ts"
+import type { MessageId } from "../forwarding/DeliveredMessages.ts"
 import type { Confirm, Hello, Registration } from "../forwarding/Messages.ts"
 import { referTo } from "../forwarding/ReplyReference.ts"
 import {
@@ -34,6 +35,8 @@ interface ServedRun {
   readonly unconfirmed: SentOutputs<{ readonly replies: UnconfirmedReplies; readonly upTo: number }>
   /** The clients whose stored replies are not needed any more. */
   readonly obsolete: Set<number>
+  /** The clients that the replica has opened and not closed, including those that this owner has closed. */
+  readonly clients: Map<number, UnconfirmedReplies>
 }
 
 /** A run ends when its replica has been away for so many of its `outageTimeout`s. That is checked now and then. */
@@ -64,7 +67,14 @@ export class ServedRuns {
     const standing = stored !== undefined ? "registered" : isRegistered ? "unknown" : "new"
     // The clients that the replica does not open are gone.
     const obsolete = new Set(stored?.clients.keys())
-    const run: ServedRun = { id, outageTimeoutMs, standing: "new", unconfirmed: new SentOutputs(), obsolete }
+    const run: ServedRun = {
+      id,
+      outageTimeoutMs,
+      standing: "new",
+      unconfirmed: new SentOutputs(),
+      obsolete,
+      clients: new Map()
+    }
     this.#byChannel.set(channel, run)
     this.#absentSince.delete(id)
     if (standing !== "new") this.#decide(channel, run, standing)
@@ -96,6 +106,7 @@ export class ServedRuns {
     const run = this.#byChannel.get(channel)
     if (run === undefined) return {}
     const replies = new UnconfirmedReplies(id, answered)
+    run.clients.set(id, replies)
     const stored = this.#findStored(run, id)
     if (stored === undefined || stored.last <= answered) return { replies }
     run.obsolete.delete(id)
@@ -107,6 +118,14 @@ export class ServedRuns {
   close(channel: number, id: number): void {
     const run = this.#byChannel.get(channel)
     if (run !== undefined && this.#findStored(run, id) !== undefined) run.obsolete.add(id)
+    run?.clients.delete(id)
+  }
+
+  /** False once the request's replica has its reply or has closed its connection, or if the run has ended. */
+  mayBeRepeated([runId, client, request]: MessageId): boolean {
+    const run = this.#byChannel.values().find(({ id }) => id === runId)
+    if (run === undefined) return this.#engine().runs.all.has(runId)
+    return request > (run.clients.get(client)?.confirmed ?? Infinity)
   }
 
   confirm(channel: number, message: Confirm): void {

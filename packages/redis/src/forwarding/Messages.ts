@@ -10,6 +10,7 @@ import { type Bytes, readBytes, writeBytes } from "../protocol/Bytes.ts"
 import { joinBytes } from "../protocol/joinBytes.ts"
 import { largeBytes, release } from "../protocol/LargeBuffers.ts"
 import { type ClientState, type StateChange, subscriptionKinds } from "../state/ClientState.ts"
+import type { MessageId } from "./DeliveredMessages.ts"
 
 /** A replica keeps large texts as buffers, each with memory of its own. Its sockets send them without a copy. */
 export type Text = Bytes | Buffer
@@ -27,6 +28,8 @@ export interface Hello {
   readonly clientBytes?: number | undefined
   /** It understands `Hold`. */
   readonly holdsReplies?: boolean | undefined
+  /** Its `DeliveredMessages`. A replica of 0.6.0 has none, and so gets no message of a repeated request. */
+  readonly delivered?: ReadonlyArray<MessageId> | undefined
 }
 
 /** The requests of a connection have numbers from 1, and follow this message without them. */
@@ -38,6 +41,8 @@ export interface Open {
   readonly answered?: number | undefined
   /** The number of the last request that an earlier owner may have executed. */
   readonly inDoubt?: number | undefined
+  /** The same for the owners that gave messages no ids. Default: `inDoubt`. */
+  readonly withoutIds?: number | undefined
   /** It has missed messages, and gets no more. */
   readonly hasGap?: boolean | undefined
 }
@@ -94,6 +99,8 @@ export interface Hold<T extends Text = Bytes> {
 export interface Published<T extends Text = Bytes> {
   readonly _tag: "Published"
   readonly texts: ReadonlyArray<T>
+  /** The updates of the replica's `DeliveredMessages`. */
+  readonly ids?: ReadonlyArray<MessageId> | undefined
 }
 
 /** So many messages of `Published`, from the index `first` on, belong `at` this offset of an `Output`'s text. */
@@ -122,6 +129,8 @@ export interface Welcome {
   readonly clusterId?: string | undefined
   /** It stores the replies of registered runs, and answers the `Hello` of any other run. */
   readonly storesReplies?: boolean | undefined
+  /** It keeps the replicas' `DeliveredMessages` up to date. */
+  readonly givesIds?: boolean | undefined
 }
 
 /**

@@ -68,7 +68,7 @@ export class ServedReplicas {
       if (replica.phase !== "new") continue
       const isSeamless = awaited.includes(replica.channel.peer)
       replica.phase = isSeamless ? "promised" : "welcomed"
-      replica.channel.send(encodePacket([{ _tag: "Welcome", isSeamless, ...facts }]))
+      replica.channel.send(encodePacket([{ _tag: "Welcome", isSeamless, givesIds: true, ...facts }]))
     }
   }
 

@@ -21,8 +21,11 @@ export interface EngineHost {
    * effects since `noteCommit`.
    */
   reply(client: number, bytes: Bytes, writer?: Writer, isIndependent?: boolean): void
-  /** An encoded message for a subscriber. It must keep its place among the replies. */
-  push(client: number, bytes: Bytes): void
+  /**
+   * An encoded message for a subscriber. It must keep its place among the replies. One that `isOfChange` comes with a
+   * change of keys, which happens only once. Any other belongs to the running request.
+   */
+  push(client: number, bytes: Bytes, isOfChange: boolean): void
   /** `QUIT` or `CLIENT KILL` has disconnected the client. Its socket is to be closed after its earlier output. */
   close(client: number): void
   /** Reports `redis.log`, an unknown command (once for each name), memory above 80 %, and defects. */

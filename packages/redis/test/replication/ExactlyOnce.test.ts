@@ -198,7 +198,7 @@ it("a repeated request delivers no message twice, and one that was never sent de
   cluster.lanes.reset(other)
   sim.until("no owner", () => cluster.find(other)!.readStatus().owner === null)
   client.send("PUBLISH news three")
-  assert.deepStrictEqual([...awaitReplies(scene, client, 2), ...awaitReplies(scene, second, 1)], [0, 1, 0])
+  assert.deepStrictEqual([...awaitReplies(scene, client, 2), ...awaitReplies(scene, second, 1)], [1, 1, 0])
   sim.run(100)
   assert.deepStrictEqual(subscriber.replies.map((message) => (message as Array<string>)[2]), ["one", "two", "three"])
 })

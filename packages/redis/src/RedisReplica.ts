@@ -25,6 +25,8 @@ export interface ReplicaOptions extends JournalSizes, MemoryOptions, Pick<Parts,
   readonly run: CallRunner
   readonly stop: StopOptions
   readonly outageTimeoutMs: number
+  /** Default: that of the store. */
+  readonly closeSubscribers?: boolean | undefined
   readonly budget: MemoryBudget
   /** The wall clock in whole milliseconds. It is not Effect's, because `advanceTime` must not move Redis' time. */
   readonly wallMs: () => number
@@ -62,7 +64,8 @@ export const startReplica = Effect.fnUntraced(function*(
   const fork = (effect: Effect.Effect<void>): void => void forkNow(Effect.andThen(Effect.yieldNow, effect))
   const { nodeId } = yield* kv.status
   options.channels.addLoopback(nodeId)
-  const host = { fork, now, outageTimeoutMs: options.outageTimeoutMs, budget: options.budget }
+  const { budget, closeSubscribers, outageTimeoutMs } = options
+  const host = { fork, now, outageTimeoutMs, budget, closeSubscribers }
   const readTermUnder = (leader: string): number | undefined => options.findInstantReads()?.readTermUnder(leader)
   const forwarder = new Forwarder(options.channels, yield* Random.nextIntBetween(1, 2 ** 52), host, readTermUnder)
   const peers = new DrainingPeers(options.channels, options.stop, now)

@@ -158,7 +158,8 @@ export class Connection {
     this.remote.takeOutput(output)
     this.#since.answer = this.#host.now()
     this.#outageMs = 0
-    if (!this.#output.writeOutput(output, messages)) return this.expel("its replies were lost by a defect of distkv")
+    const passed = this.remote.hasGap ? { ...output, published: undefined } : output
+    if (!this.#output.writeOutput(passed, messages)) return this.expel("its replies were lost by a defect of distkv")
     if (output.close !== undefined) this.#close()
     else if (this.remote.hasGap) this.#end()
     else this.#readRequests()
@@ -167,7 +168,16 @@ export class Connection {
   loseOwner(loss: OwnerLoss): void {
     const { remote } = this
     if (this.#phase === "closed") return
-    if (!remote.loseOwner(loss) || (remote.hasGap && remote.size === 0)) this.#close()
+    if (!remote.loseOwner(loss)) this.#close()
+  }
+
+  /** If it is a subscriber, it gets its replies but no more messages, and is then closed. */
+  missMessages(reason: string): void {
+    const { remote } = this
+    if (this.#phase === "closed" || remote.hasGap || !remote.state.isSubscribed) return
+    remote.hasGap = true
+    this.#host.closures.report(this.#socket.addresses.address, reason)
+    this.#end()
   }
 
   /** The journal may lack the replies of earlier owners. Only a closed connection says that an outcome is unknown. */
@@ -175,10 +185,10 @@ export class Connection {
     if (this.remote.mayHaveWritten) this.#close()
   }
 
-  joinOwner(isSeamless: boolean): void {
+  joinOwner(): void {
     if (this.#phase === "closed") return
-    this.remote.joinOwner(isSeamless, this.#inputEndedAt !== null)
-    if (this.remote.hasGap) this.#end()
+    this.remote.joinOwner(this.#inputEndedAt !== null)
+    if (this.remote.size === 0) this.#outageMs = 0
   }
 
   /** Enforces the time limits of the client itself. */
@@ -207,7 +217,8 @@ export class Connection {
       this.#close()
       return this.#loginProblem
     }
-    if (outage === null || this.#phase === "closed" || this.remote.size === 0) return null
+    const isWaiting = this.remote.size > 0 || this.remote.state.isSubscribed
+    if (outage === null || this.#phase === "closed" || !isWaiting) return null
     this.#outageMs += Math.min(elapsedMs, this.#host.now() - this.#since.answer)
     const { code, reason } = outage
     const limitMs = Math.min(this.#host.outageTimeoutMs, code === null ? Infinity : Limits.lastingFailureMs)

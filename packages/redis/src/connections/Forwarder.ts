@@ -1,11 +1,10 @@
 /**
- * The clients of this replica, and its one channel to the owner. The requests of one turn of the event loop travel
- * together. `sendPackets` must run all the time, `forwardTo` for each owner in turn, and `checkLimits` regularly.
+ * The clients of this replica, and its one channel to the owner. `sendPackets` must run all the time, `forwardTo` for
+ * each owner in turn, and `checkLimits` regularly.
  *
  * Invariant (I161): a request that may have written is sent again only if its reply would be in the journal.
  */
 import { Effect, Latch } from "effect"
-import { isPlainRead } from "../commands/Table.ts"
 import type { Channel, Channels } from "../forwarding/Channels.ts"
 import { DeliveredMessages } from "../forwarding/DeliveredMessages.ts"
 import {
@@ -17,13 +16,14 @@ import {
   type ToReplica,
   type Welcome
 } from "../forwarding/Messages.ts"
-import { outline } from "../protocol/RawRequest.ts"
 import { ClientBuffers } from "./ClientBuffers.ts"
 import { measureOutput, type Piece, shareMessage } from "./ClientOutput.ts"
 import { Closures } from "./Closures.ts"
 import { type ClientSocket, Connection, type ConnectionHost, type Outage } from "./Connection.ts"
 import { Crowding } from "./Crowding.ts"
-import { confirmBytes, maxConnections, maxConnectionsBeforeLogin } from "./Limits.ts"
+import { maxConnections, maxConnectionsBeforeLogin } from "./Limits.ts"
+import { OwnerChannel } from "./OwnerChannel.ts"
+import { leftBehind, Subscribers } from "./Subscribers.ts"
 
 /** A longer time between two checks was a pause of this process, and is no outage. */
 const longestCheckMs = 1000
@@ -31,8 +31,6 @@ const warningMs = 10_000
 
 /** This node's term of Raft, if it follows that member in it. */
 type ReadTerm = (leader: string) => number | undefined
-
-const isRead = (message: ToOwner<Text>): boolean => message._tag === "Request" && isPlainRead(outline(message.texts))
 
 export class Forwarder {
   /** True while a member has taken the channel, and is getting ready to own. */
@@ -45,19 +43,12 @@ export class Forwarder {
   readonly #host: ConnectionHost
   readonly #connections = new Map<number, Connection>()
   readonly #crowding: Crowding
+  readonly #subscribers: Subscribers
   readonly #hasMessages = Latch.makeUnsafe(false)
   readonly #isEmpty = Latch.makeUnsafe(true)
-  /** Set from the owner's `Welcome` until its end. */
-  #channel: Channel | null = null
-  #takesRequests = false
-  #ownerGivesIds = false
+  #current: OwnerChannel | null = null
   readonly #delivered = new DeliveredMessages()
-  #outbox: Array<ToOwner<Text>> = []
-  /** The `Output`s of this channel, and the size of those that the owner was not told of. */
-  #outputs = { count: 0, early: 0, isConfirmed: true, bytes: 0 }
   readonly #readTermUnder: ReadTerm
-  /** The term that the owner was last told. */
-  #term: number | null = null
   /** This replica's run. It begins anew in another cluster, and if the journal has lost it. */
   #run: { readonly id: string; readonly clusterId: string | undefined; isRegistered: boolean } | null = null
   #nextId: number
@@ -68,12 +59,15 @@ export class Forwarder {
   constructor(
     channels: Channels,
     firstId: number,
-    host: Pick<ConnectionHost, "budget" | "fork" | "now" | "outageTimeoutMs">,
+    host: Pick<ConnectionHost, "budget" | "fork" | "now" | "outageTimeoutMs"> & {
+      closeSubscribers?: boolean | undefined
+    },
     readTermUnder: ReadTerm = () => undefined
   ) {
     this.#readTermUnder = readTermUnder
     this.#channels = channels
     this.#nextId = firstId
+    this.#subscribers = new Subscribers(host.closeSubscribers)
     const remove = ({ id }: Connection): void => {
       if (this.#connections.delete(id) && this.size === 0) this.#isEmpty.openUnsafe()
     }
@@ -83,7 +77,7 @@ export class Forwarder {
       buffers: new ClientBuffers(host.budget.clientBytes, host.now),
       closures: new Closures(host.fork, host.now),
       post: (message) => this.post(message),
-      takesRequests: () => this.#takesRequests,
+      takesRequests: () => this.#current?.takesRequests === true,
       limitBuffers: () => this.#crowding.limit(),
       remove
     }
@@ -91,7 +85,7 @@ export class Forwarder {
   }
 
   get owner(): string | null {
-    return this.#channel?.peer ?? null
+    return this.#current?.channel.peer ?? null
   }
 
   get size(): number {
@@ -114,7 +108,7 @@ export class Forwarder {
   }
 
   post(message: ToOwner<Text>): void {
-    if (this.#channel !== null && this.#outbox.push(message) === 1) this.#hasMessages.openUnsafe()
+    this.#current?.post(message)
   }
 
   readonly sendPackets: Effect.Effect<never> = Effect.forever(
@@ -158,7 +152,7 @@ export class Forwarder {
     const all = [...this.#connections.values()]
     for (const connection of all) {
       connection.checkTimes(now)
-      const reason = connection.waitOut(this.#channel === null ? outage : null, elapsedMs)
+      const reason = connection.waitOut(this.#current === null ? outage : null, elapsedMs)
       if (reason === null || now - this.#warnedAt < warningMs) continue
       this.#warnedAt = now
       this.#host.fork(Effect.logWarning(`closing connections of Redis' clients that cannot be served: ${reason}`))
@@ -184,21 +178,11 @@ export class Forwarder {
   close(): void {
     this.post({ _tag: "Leave" })
     this.#sendPacket()
-    this.#channel?.close()
+    this.#current?.channel.close()
   }
 
   #sendPacket(): void {
-    if (this.#channel === null) return
-    const [messages, outputs] = [this.#outbox.splice(0), this.#outputs]
-    const { count, early, isConfirmed } = outputs
-    if (!isConfirmed) messages.push({ _tag: "Confirm", outputs: count, earlyOutputs: early || undefined })
-    outputs.isConfirmed = true
-    outputs.bytes = 0
-    // The term proves something only about requests that arrived before it is read.
-    const term = this.#readTermUnder(this.#channel.peer) ?? null
-    if (term !== this.#term) messages.push({ _tag: "Term", term: this.#term = term })
-    if (messages.some(isRead)) messages.unshift({ _tag: "Reads" })
-    this.#channel.send(encodePacket(messages))
+    this.#current?.sendPacket(this.#readTermUnder(this.#current.channel.peer) ?? null)
   }
 
   #receive(channel: Channel, packet: Uint8Array): void {
@@ -221,11 +205,7 @@ export class Forwarder {
     switch (message._tag) {
       case "Output":
         this.answered += message.answered
-        this.#outputs[message.isEarly === true ? "early" : "count"]++
-        this.#outputs.isConfirmed = false
-        this.#outputs.bytes += measureOutput(message, published)
-        // The owner may be waiting for this, and it also counts what it has dropped for a client that it closes.
-        if (this.#outputs.bytes >= confirmBytes || message.close !== undefined) this.#hasMessages.openUnsafe()
+        this.#current?.noteOutput(message, measureOutput(message, published))
         return this.#connections.get(message.id)?.takeOutput(message, published)
       case "Published":
         return this.#delivered.update(message.ids)
@@ -233,6 +213,10 @@ export class Forwarder {
         return this.#connections.get(message.id)?.hold(message.texts[0])
       case "Welcome":
         return this.#join(channel, message)
+      case "Roster":
+        return void (this.#subscribers.roster = message)
+      case "Gap":
+        return this.#closeSubscribers(leftBehind)
       case "Registration":
         return this.#takeRegistration(channel, message)
       case "Goodbye":
@@ -242,7 +226,12 @@ export class Forwarder {
     }
   }
 
-  #join(channel: Channel, { clusterId, givesIds = false, isSeamless, storesReplies = false }: Welcome): void {
+  #join(channel: Channel, welcome: Welcome): void {
+    const { clusterId, isGathering = false, storesReplies = false } = welcome
+    const { gapAtCrash, roster } = this.#subscribers
+    const gap = this.#subscribers.takeWelcome(welcome)
+    this.#closeSubscribers(gap)
+    if (isGathering && roster !== null) channel.send(encodePacket([roster]))
     if (this.#run?.clusterId !== clusterId) this.#run = null
     // The ids of clients are random and never repeat, so one of them serves as that of the run.
     const { id: run, isRegistered } = this.#run ??= {
@@ -255,16 +244,14 @@ export class Forwarder {
         connection.loseReplies()
       }
     }
-    this.#channel = channel
-    this.#ownerGivesIds = givesIds
-    this.#takesRequests = isRegistered || !storesReplies
-    this.#outputs = { count: 0, early: 0, isConfirmed: true, bytes: 0 }
-    this.#term = null
+    this.#current = new OwnerChannel(channel, welcome, () => this.#hasMessages.openUnsafe())
+    this.#current.takesRequests = isRegistered || !storesReplies
     this.awaitsWelcome = false
     const { budget: { clientBytes }, outageTimeoutMs } = this.#host
     const offers = { takesPublished: true, holdsReplies: true, delivered: this.#delivered.list() }
-    this.post({ _tag: "Hello", run, isRegistered, outageTimeoutMs, clientBytes, ...offers })
-    for (const connection of this.#connections.values()) connection.joinOwner(isSeamless)
+    const keepsSubscribers = gap === null && gapAtCrash === null
+    this.post({ _tag: "Hello", run, isRegistered, outageTimeoutMs, clientBytes, keepsSubscribers, ...offers })
+    for (const connection of this.#connections.values()) connection.joinOwner()
   }
 
   #takeRegistration(channel: Channel, { outcome }: Registration): void {
@@ -274,16 +261,20 @@ export class Forwarder {
       return channel.close()
     }
     this.#run!.isRegistered = outcome === "registered"
-    this.#takesRequests = true
+    this.#current!.takesRequests = true
     for (const { remote } of this.#connections.values()) remote.send()
   }
 
   #loseOwner(isOrderly: boolean): void {
-    if (this.#channel === null) return
-    this.#channel = null
-    this.#takesRequests = false
-    this.#outbox = []
-    const loss = { isOrderly, gaveIds: this.#ownerGivesIds }
+    if (this.#current === null) return
+    const loss = { isOrderly, gaveIds: this.#current.welcome.givesIds === true }
+    this.#current = null
     for (const connection of this.#connections.values()) connection.loseOwner(loss)
+    if (!isOrderly) this.#closeSubscribers(this.#subscribers.gapAtCrash)
+  }
+
+  #closeSubscribers(reason: string | null): void {
+    if (reason === null) return
+    for (const connection of this.#connections.values()) connection.missMessages(reason)
   }
 }

@@ -138,16 +138,14 @@ export class RemoteClient {
       if (last.sent > last.answered && ++this.#losses >= maxLosses) return false
       last.inDoubt = Math.max(last.inDoubt, last.sent)
       if (!gaveIds) last.withoutIds = Math.max(last.withoutIds, last.sent)
-      this.hasGap ||= this.state.isSubscribed
     }
     last.sent = last.answered
     return this.state.isKnown
   }
 
   /** `hasLeft` says that the client's input has ended. */
-  joinOwner(isSeamless: boolean, hasLeft: boolean): void {
+  joinOwner(hasLeft: boolean): void {
     if (!this.#isOpen) return
-    this.hasGap ||= !isSeamless && this.state.isSubscribed
     this.#end &&= { hasLeft, isSent: false }
     this.#open()
     this.send()

@@ -194,7 +194,7 @@ export class Clients implements Omit<EngineHost, "log"> {
     const state = stored === undefined ? known : resumeState(known, stored)
     const replica = this.#replicas.get(channel) ?? this.#addReplica(channel)
     const client = new ServedClient(replica, open, replies)
-    client.hasGap ||= stored !== undefined && isSubscribed(state)
+    client.hasGap ||= stored !== undefined && isSubscribed(state) && replica.hello?.keepsSubscribers !== true
     this.#byId.set(id, client)
     replica.clients.add(client)
     this.#engine().connect(id, state, now)

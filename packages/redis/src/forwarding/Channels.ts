@@ -151,6 +151,11 @@ export class Channels {
     return this.#findLane(peer) !== undefined
   }
 
+  /** The members to which there is a lane, including this one. */
+  listPeers(): Array<string> {
+    return Array.from(this.#lanes, ({ peer }) => peer)
+  }
+
   addLetterReader(reader: LetterReader): void {
     this.#letterReaders.push(reader)
   }

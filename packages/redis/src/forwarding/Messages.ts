@@ -26,6 +26,8 @@ export interface Hello {
   readonly takesPublished?: boolean | undefined
   /** Its memory for the input and output of clients. Above that, it closes those who do not read. */
   readonly clientBytes?: number | undefined
+  /** Its subscribers stay connected, even those that only the stored replies show. */
+  readonly keepsSubscribers?: boolean | undefined
   /** It understands `Hold`. */
   readonly holdsReplies?: boolean | undefined
   /** Its `DeliveredMessages`. A replica of 0.6.0 has none, and so gets no message of a repeated request. */
@@ -129,8 +131,24 @@ export interface Welcome {
   readonly clusterId?: string | undefined
   /** It stores the replies of registered runs, and answers the `Hello` of any other run. */
   readonly storesReplies?: boolean | undefined
-  /** It keeps the replicas' `DeliveredMessages` up to date. */
+  /** It keeps the replicas' `DeliveredMessages` up to date, and sends a `Roster`. */
   readonly givesIds?: boolean | undefined
+  /** It has executed nothing yet, and waits for replicas. One that has missed messages all the same gets a `Gap`. */
+  readonly isGathering?: boolean | undefined
+}
+
+/**
+ * The replicas that an owner serves. It sends that to them at each change. A replica gives its last one to an owner that
+ * gathers, in a packet of its own before the `Hello`.
+ */
+export interface Roster {
+  readonly _tag: "Roster"
+  /** That of the owner's claim. Together with `version`, it tells which roster is the newest. */
+  readonly revision: number
+  readonly version: number
+  readonly members: ReadonlyArray<string>
+  /** The store's default for that option. */
+  readonly closeSubscribers: boolean
 }
 
 /**
@@ -146,6 +164,9 @@ export interface Registration {
 export type ToReplica<T extends Text = Bytes> =
   | Welcome
   | Registration
+  | Roster
+  /** The others have gone on without this replica. */
+  | { readonly _tag: "Gap" }
   | Published<T>
   | Hold<T>
   | Output<T>
@@ -181,6 +202,7 @@ const beginsWith = (tag: string): (packet: Uint8Array) => boolean => {
 
 export const hasReads: (packet: Uint8Array) => boolean = beginsWith("Reads")
 export const isReceipt: (packet: Uint8Array) => boolean = beginsWith("Receipt")
+export const isRoster: (packet: Uint8Array) => boolean = beginsWith("Roster")
 
 const decode = (bytes: Uint8Array, readText: (packet: Buffer, start: number, end: number) => Text): Array<unknown> => {
   const packet = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)

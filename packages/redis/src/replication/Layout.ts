@@ -67,7 +67,9 @@ const OwnerRecord = Schema.Struct({
   /** The replicas that it has served until then. Its successor waits for their subscribers. */
   replicas: Schema.Array(Schema.String),
   /** See `MaxMemory.ts`. It is null before the first owner. Version 0.5.0 ignores it, and writes none. */
-  defaultMaxMemory: Schema.optionalKey(Schema.NullOr(Count))
+  defaultMaxMemory: Schema.optionalKey(Schema.NullOr(Count)),
+  /** The default of that option. Versions up to 0.6.0 write none, which means true. */
+  closeSubscribers: Schema.optionalKey(Schema.Boolean)
 })
 export type OwnerRecord = typeof OwnerRecord.Type
 
@@ -95,7 +97,13 @@ const makeDecoder = <Record>(schema: Schema.Codec<Record>, absent: Record): Deco
 export const noImage: ImageRecord = { version: formatVersion, upTo: 0, logBytes: 0, pieces: 0, bytes: 0 }
 export const decodeImage: Decode<ImageRecord> = makeDecoder(ImageRecord, noImage)
 
-export const noOwner: OwnerRecord = { version: formatVersion, node: null, replicas: [], defaultMaxMemory: null }
+export const noOwner: OwnerRecord = {
+  version: formatVersion,
+  node: null,
+  replicas: [],
+  defaultMaxMemory: null,
+  closeSubscribers: false
+}
 export const decodeOwner: Decode<OwnerRecord> = makeDecoder(OwnerRecord, noOwner)
 export const encodeOwner = (fields: Partial<OwnerRecord>): string => JSON.stringify({ ...noOwner, ...fields })
 

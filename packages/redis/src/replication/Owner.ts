@@ -3,7 +3,7 @@
  *
  *     step      what it does
  *     claim     It sets `redis/owner`, and reads the log to its end.
- *     gather    It waits for the replicas of an owner that has resigned, so that their subscribers miss nothing.
+ *     gather    It waits for the replicas of the previous owner, so that their subscribers can stay.
  *     serve     It runs a batch, commits its effects, sends its replies, and so on. `Reader` answers reads.
  *     retract   After a full store has refused a batch, it loads the journal, and gathers the replicas again.
  *     resign    It clears `redis/owner`, and gives each replica the states of its clients.
@@ -16,6 +16,7 @@ import { Effect, Latch, type Scope } from "effect"
 import { release } from "../protocol/LargeBuffers.ts"
 import { Alarm } from "./Alarm.ts"
 import { Fence } from "./Fence.ts"
+import { Gathering, handOverMs } from "./Gathering.ts"
 import { ImageWriter } from "./ImageWriter.ts"
 import { encodeOwner, logKey, measurePiece, noOwner, type OwnerRecord, splitRecord } from "./Layout.ts"
 import { paceWrite } from "./paceWrite.ts"
@@ -25,8 +26,6 @@ import type { Position } from "./Replayer.ts"
 import { sendHolds } from "./sendHolds.ts"
 import { ServedReplicas } from "./ServedReplicas.ts"
 
-/** The longest wait for replicas at a hand-over. */
-const handOverMs = 2000
 /** An owner in doubt checks the fence this often, so that no subscriber or blocked client stays with a deposed one. */
 const confirmMs = 1000
 /** The longest sleep, after which a jump of the wall clock or the death of the thread is noticed. */
@@ -64,6 +63,8 @@ export class Owner {
   #voters = 1
   #isServing = false
   #isResigning = false
+  /** The store's default for that option, which each record passes on. */
+  #closeSubscribers = true
   #confirmedAt = -Infinity
   #doubtedAt = -Infinity
 
@@ -92,10 +93,11 @@ export class Owner {
     if (this.#doubtedAt >= this.#confirmedAt && now - this.#confirmedAt >= confirmMs) this.#hasWork.openUnsafe()
   }
 
-  /** `awaited` are the replicas of the previous owner. `onReady` runs once, when replicas can be served. */
+  /** `previous` is the record to replace. `onReady` runs once, when replicas can be served. */
   readonly own = Effect.fnUntraced(
-    function*(this: Owner, awaited: ReadonlyArray<string>, onReady: Effect.Effect<unknown, never, Scope.Scope>) {
+    function*(this: Owner, previous: OwnerRecord, onReady: Effect.Effect<unknown, never, Scope.Scope>) {
       const { channels, clock, kv, nodeId, replayer } = this.#parts
+      const closeSubscribers = this.#closeSubscribers = previous.closeSubscribers ?? true
       yield* replayer.checkKeys
       // Others may see the claim before this node does.
       channels.accept = this.#replicas.accept
@@ -110,81 +112,77 @@ export class Owner {
         yield* clock.takeOver(status)
         yield* onReady
         onReady = Effect.void
-        yield* this.#gather(awaited)
+        const gathering = new Gathering(this.#parts, this.#replicas, { revision, closeSubscribers })
+        yield* gathering.gather(this.#facts, previous)
         const reader = this.#reader = new Reader(this.#parts, this.#fence, this.#replicas)
-        const serve = Effect.catchTag(this.#serve(images, reader), "StorageFull", Effect.succeed)
+        const serve = Effect.catchTag(this.#serve(images, reader, gathering), "StorageFull", Effect.succeed)
         const refusal = yield* Effect.raceAllFirst([serve, images.writeImages, reader.answerDuringCommits])
         this.#reader = undefined
         if (refusal === undefined) return yield* this.#handOver()
         yield* Effect.logWarning(`Redis' keys are loaded again, because changes were not stored: ${refusal.message}`)
-        awaited = this.#replicas.joined
+        previous = { ...noOwner, replicas: this.#replicas.joined }
         yield* this.#retract()
       }
     },
     Effect.ensuring(Effect.suspend(() => this.#cleanUp()))
   )
 
-  #gather(awaited: ReadonlyArray<string>): Effect.Effect<void> {
-    const haveJoined = (): boolean => {
-      this.#replicas.welcome(this.#facts, awaited)
-      return awaited.every((id) => this.#replicas.joined.includes(id))
-    }
-    return Effect.map(this.#awaitReplicas(haveJoined), () => this.#replicas.closeLate())
-  }
+  readonly #serve = Effect.fnUntraced(
+    function*(this: Owner, images: ImageWriter, reader: Reader, gathering: Gathering) {
+      const { clock, maxMemory, now, replayer, room, run } = this.#parts
+      const alarm = new Alarm(now, () => this.#hasWork.openUnsafe())
+      let position = replayer.position!
+      this.#confirmedAt = now()
+      this.#isServing = true
+      let measured = { at: -Infinity, bytes: 0 }
+      while (true) {
+        this.#hasWork.closeUnsafe()
+        if (this.#isResigning) return
+        const storesReplies = this.#facts.storesReplies ||= this.#parts.storesReplies()
+        this.#replicas.welcome(this.#facts)
+        if (now() - measured.at > measureMs || position.bytes - measured.bytes > measureBytes) {
+          measured = { at: now(), bytes: position.bytes }
+          yield* room.measure(replayer.stats!.imageBytes)
+        }
 
-  readonly #serve = Effect.fnUntraced(function*(this: Owner, images: ImageWriter, reader: Reader) {
-    const { clock, maxMemory, now, replayer, room, run } = this.#parts
-    const alarm = new Alarm(now, () => this.#hasWork.openUnsafe())
-    let position = replayer.position!
-    this.#confirmedAt = now()
-    this.#isServing = true
-    let measured = { at: -Infinity, bytes: 0 }
-    while (true) {
-      this.#hasWork.closeUnsafe()
-      if (this.#isResigning) return
-      const storesReplies = this.#facts.storesReplies ||= this.#parts.storesReplies()
-      this.#replicas.welcome(this.#facts)
-      if (now() - measured.at > measureMs || position.bytes - measured.bytes > measureBytes) {
-        measured = { at: now(), bytes: position.bytes }
-        yield* room.measure(replayer.stats!.imageBytes)
+        replayer.position = null
+        const limits = { diskLimit: room.limit, keyLimit: maxMemory.limit }
+        const conditions = { ...limits, time: clock.read(), storesReplies, voters: this.#voters }
+        gathering.updateRoster(this.#confirmedAt)
+        const inputs = this.#replicas.inputs.splice(0)
+        const round = reader.expectsRound(inputs) ? yield* Effect.forkChild(this.#fence.confirm) : undefined
+        const batch = yield* run("runBatch", inputs, conditions)
+        const ranAt = now()
+        const effectBytes = batch.effects?.length ?? 0
+        const hasRead = batch.readers.length > 0
+        if (batch.effects !== undefined) {
+          reader.beginCommit(batch.early, batch.idleMs === 0)
+          const { effects, holds } = batch
+          const record = holds.length === 0 ? effects : yield* sendHolds(this.#parts, this.#replicas, batch, effects)
+          position = yield* this.#append(position, record)
+        }
+        replayer.position = position
+        replayer.stats = batch.stats
+        const isCheckDue = ranAt - this.#confirmedAt >= confirmMs
+        let isMoreWaiting = false
+        if (batch.effects !== undefined) {
+          this.#replicas.send(batch)
+          isMoreWaiting = yield* reader.endCommit
+          if (isMoreWaiting) this.#hasWork.openUnsafe()
+        } else if ((isCheckDue && !hasRead) || !reader.sendIfProved(batch)) yield* reader.sendAfterRound(batch, round)
+        if (batch.effects !== undefined || hasRead || isCheckDue) gathering.updateRoster(this.#confirmedAt = ranAt)
+
+        if (batch.isAskedToResign) return
+        yield* images.startIfDue(position, batch.stats.imageBytes)
+        if (effectBytes > 0) yield* images.keepBehind(position)
+        if (batch.stats.bytesPerMs < Infinity) yield* paceWrite(effectBytes, batch.stats)
+        if (batch.idleMs === 0) continue
+        if (hasRead && (isMoreWaiting || this.#replicas.inputs.length > 0)) yield* awaitNextRequests
+        yield* alarm.set(ranAt + Math.min(batch.idleMs, longestIdleMs))
+        yield* this.#nextWork
       }
-
-      replayer.position = null
-      const limits = { diskLimit: room.limit, keyLimit: maxMemory.limit }
-      const conditions = { ...limits, time: clock.read(), storesReplies, voters: this.#voters }
-      const inputs = this.#replicas.inputs.splice(0)
-      const round = reader.expectsRound(inputs) ? yield* Effect.forkChild(this.#fence.confirm) : undefined
-      const batch = yield* run("runBatch", inputs, conditions)
-      const ranAt = now()
-      const effectBytes = batch.effects?.length ?? 0
-      const hasRead = batch.readers.length > 0
-      if (batch.effects !== undefined) {
-        reader.beginCommit(batch.early, batch.idleMs === 0)
-        const { effects, holds } = batch
-        const record = holds.length === 0 ? effects : yield* sendHolds(this.#parts, this.#replicas, batch, effects)
-        position = yield* this.#append(position, record)
-      }
-      replayer.position = position
-      replayer.stats = batch.stats
-      const isCheckDue = ranAt - this.#confirmedAt >= confirmMs
-      let isMoreWaiting = false
-      if (batch.effects !== undefined) {
-        this.#replicas.send(batch)
-        isMoreWaiting = yield* reader.endCommit
-        if (isMoreWaiting) this.#hasWork.openUnsafe()
-      } else if ((isCheckDue && !hasRead) || !reader.sendIfProved(batch)) yield* reader.sendAfterRound(batch, round)
-      if (batch.effects !== undefined || hasRead || isCheckDue) this.#confirmedAt = ranAt
-
-      if (batch.isAskedToResign) return
-      yield* images.startIfDue(position, batch.stats.imageBytes)
-      if (effectBytes > 0) yield* images.keepBehind(position)
-      if (batch.stats.bytesPerMs < Infinity) yield* paceWrite(effectBytes, batch.stats)
-      if (batch.idleMs === 0) continue
-      if (hasRead && (isMoreWaiting || this.#replicas.inputs.length > 0)) yield* awaitNextRequests
-      yield* alarm.set(ranAt + Math.min(batch.idleMs, longestIdleMs))
-      yield* this.#nextWork
     }
-  })
+  )
 
   /** The guards keep the log free of gaps and overwrites, even if somebody has changed its keys. */
   readonly #append = Effect.fnUntraced(
@@ -230,6 +228,7 @@ export class Owner {
     const record = {
       ...noOwner,
       ...fields,
+      closeSubscribers: this.#closeSubscribers,
       defaultMaxMemory: maxMemory.findDefault(this.#listDefaults(yield* kv.status))
     }
     const revision = yield* this.#fence.setOwner(encodeOwner(record))

@@ -1,9 +1,17 @@
-/** The owner's ends of the channels. It counts receipts, and collects the other packets for the runner. */
+/** The owner's ends of the channels. It reads receipts and rosters, and collects the other packets for the runner. */
 import { Latch } from "effect"
 import type { Input } from "../execution/Inbox.ts"
 import type { Answers, Runner } from "../execution/Runner.ts"
 import type { Channel, UseChannel } from "../forwarding/Channels.ts"
-import { encodePacket, isReceipt, type Welcome } from "../forwarding/Messages.ts"
+import {
+  decodePacket,
+  encodePacket,
+  isReceipt,
+  isRoster,
+  type Roster,
+  type ToReplica,
+  type Welcome
+} from "../forwarding/Messages.ts"
 import { Receipts } from "./Receipts.ts"
 
 interface Replica {
@@ -12,10 +20,16 @@ interface Replica {
   phase: "new" | "welcomed" | "promised" | "joined"
   readonly receipts: Receipts
   inputAt: number
+  /** That of its previous owner. */
+  roster?: Roster
 }
+
+export type OwnerFacts = Pick<Welcome, "clusterId" | "isGathering" | "storesReplies">
 
 export class ServedReplicas {
   readonly inputs: Array<Input> = []
+  /** It rises whenever `joined` may have changed. */
+  changes = 0
   /** Opens when a packet arrives, or a channel opens or closes. */
   readonly hasNews: Latch.Latch = Latch.makeUnsafe(false)
   readonly #now: () => number
@@ -34,6 +48,15 @@ export class ServedReplicas {
     return this.#replicas.size
   }
 
+  /** The members that have a channel. */
+  get peers(): ReadonlyArray<string> {
+    return Array.from(this.#replicas.values(), ({ channel }) => channel.peer)
+  }
+
+  get rosters(): Array<Roster> {
+    return [...this.#replicas.values()].flatMap(({ roster }) => roster ?? [])
+  }
+
   /** The members whose clients are known. */
   get joined(): ReadonlyArray<string> {
     return [...this.#replicas.values()].filter(({ phase }) => phase === "joined").map(({ channel }) => channel.peer)
@@ -46,6 +69,7 @@ export class ServedReplicas {
     const replica: Replica = { channel, phase: "new", receipts: new Receipts(), inputAt: -Infinity }
     const take = (packet: Uint8Array | null): void => {
       if (packet === null) this.#replicas.delete(number)
+      if (packet === null || replica.phase !== "joined") this.changes++
       replica.phase = "joined"
       replica.inputAt = this.#now()
       this.inputs.push([number, packet])
@@ -53,6 +77,7 @@ export class ServedReplicas {
     }
     const receive = (packet: Uint8Array | null): void => {
       if (packet !== null && isReceipt(packet)) replica.receipts.take(this.#now())
+      else if (packet !== null && isRoster(packet)) replica.roster = decodePacket(packet)[0] as Roster
       else take(packet)
       this.hasNews.openUnsafe()
     }
@@ -63,7 +88,7 @@ export class ServedReplicas {
   }
 
   /** Welcomes the new replicas. Those in `awaited` are promised that no command runs before they have joined. */
-  welcome(facts: Pick<Welcome, "clusterId" | "storesReplies">, awaited: ReadonlyArray<string> = []): void {
+  welcome(facts: OwnerFacts, awaited: ReadonlyArray<string> = []): void {
     for (const replica of this.#replicas.values()) {
       if (replica.phase !== "new") continue
       const isSeamless = awaited.includes(replica.channel.peer)
@@ -95,6 +120,13 @@ export class ServedReplicas {
 
   send({ packets }: Pick<Answers, "packets">): void {
     for (const [number, packet] of packets) this.#replicas.get(number)?.channel.send(packet)
+  }
+
+  /** Sends a message to those of the members that have been welcomed. */
+  tell(members: ReadonlyArray<string>, message: ToReplica): void {
+    for (const { channel, phase } of this.#replicas.values()) {
+      if (phase !== "new" && members.includes(channel.peer)) channel.send(encodePacket([message]))
+    }
   }
 
   /** Each replica then closes its channel. */

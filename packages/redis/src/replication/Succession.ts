@@ -16,7 +16,7 @@ import { Effect, Latch, Semaphore } from "effect"
 import type { Outage } from "../connections/Connection.ts"
 import type { Forwarder } from "../connections/Forwarder.ts"
 import { Deposed, Fence } from "./Fence.ts"
-import { decodeOwner, encodeOwner, ownerKey } from "./Layout.ts"
+import { decodeOwner, encodeOwner, ownerKey, type OwnerRecord } from "./Layout.ts"
 import { MemoryTransfer } from "./MemoryTransfer.ts"
 import { Owner } from "./Owner.ts"
 import { OwnerProgress } from "./OwnerProgress.ts"
@@ -158,7 +158,7 @@ export class Succession {
     if (answer === null) return 0
     const { entries: [entry] } = answer
     const record = yield* decodeOwner(entry)
-    const { node, replicas } = record
+    const { node } = record
     maxMemory.takeRecord(record)
     if (this.#isClosing) return yield* Effect.never
     const revision = entry?.modRevision ?? 0
@@ -175,7 +175,7 @@ export class Succession {
     if ((yield* Effect.raceFirst(this.#runnerLock.withPermit(Effect.void), awaitNews)) === null) return 0
     const deposed = storesReplies() && node !== nodeId ? node ?? stalled : null
     yield* this.#runnerLock.withPermit(
-      Effect.suspend(() => this.#isReady ? this.#own(revision, replicas, deposed) : Effect.void)
+      Effect.suspend(() => this.#isReady ? this.#own(revision, record, deposed) : Effect.void)
     )
     return 0
   })
@@ -214,7 +214,7 @@ export class Succession {
     this.#isWanted = true
   })
 
-  #own(revision: number, replicas: ReadonlyArray<string>, deposed: string | null): Effect.Effect<void, Failure> {
+  #own(revision: number, previous: OwnerRecord, deposed: string | null): Effect.Effect<void, Failure> {
     // The owner closes its own replica's channel like any other, and `#search` does not run meanwhile.
     const forward = Effect.andThen(this.#forwarder.forwardTo(this.#parts.nodeId), Effect.sleep(leastPauseMs))
     const onReady = Effect.andThen(
@@ -222,7 +222,7 @@ export class Succession {
       Effect.forkScoped(Effect.repeat(forward, { until: () => this.#isClosing }), { startImmediately: true })
     )
     this.#owner = new Owner(this.#parts, revision, deposed)
-    return this.#owner.own(replicas, onReady).pipe(
+    return this.#owner.own(previous, onReady).pipe(
       Effect.scoped,
       Effect.raceFirst(
         Effect.andThen(this.#parts.claims.awaitDeposition(this.#parts.nodeId), Effect.fail(new Deposed()))

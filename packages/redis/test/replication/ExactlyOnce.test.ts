@@ -116,8 +116,8 @@ describe.for(Object.entries(failures))("if %s before the replies arrive", ([, fa
     assert.deepStrictEqual(cluster.ask(watcher, "MULTI", "SET c 1", "EXEC"), ["+OK", "+QUEUED", null])
   })
 
-  it("a subscriber gets its replies, but no more messages, and is then closed", () => {
-    const scene = begin()
+  it("with closeSubscribers, a subscriber gets its replies, but no more messages, and is then closed", () => {
+    const scene = begin({ closeSubscribers: true })
     const { client, cluster, hold, other, sim } = scene
     const writer = cluster.connect(other)
     cluster.ask(client, "SUBSCRIBE a", "SUBSCRIBE b", "SUBSCRIBE c")

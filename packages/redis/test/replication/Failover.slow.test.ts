@@ -20,7 +20,7 @@ it("databases, transactions, blocked reads and scripts outlast an owner that clo
 })
 
 it("below level 2, a crash closes writers and subscribers, and the others go on without a new load", () => {
-  const { cluster, other, owner, sim } = begin(atLevel(1))
+  const { cluster, other, owner, sim } = begin({ ...atLevel(1), closeSubscribers: true })
   const clients = Array.from({ length: 4 }, () => cluster.connect(other))
   for (const client of clients) cluster.ask(client, "SELECT 1", "SET a 1")
   cluster.ask(clients[0]!, "SUBSCRIBE news")
@@ -151,7 +151,7 @@ it("an idle Redis does not read the journal, and its voters still follow the nex
 })
 
 it.for(["is cut off", "was replaced"])("an idle owner that %s soon closes its subscribers (I178)", (fate) => {
-  const { cluster, other, owner, sim } = begin()
+  const { cluster, other, owner, sim } = begin({ closeSubscribers: true })
   const subscriber = cluster.connect(owner)
   cluster.ask(subscriber, "SUBSCRIBE news")
   sim.run(3000)

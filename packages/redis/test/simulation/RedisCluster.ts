@@ -28,6 +28,7 @@ export interface RedisClusterOptions extends SimClusterOptions, Partial<JournalS
   readonly previous?: ReadonlyArray<string>
   readonly stop?: Partial<StopOptions>
   readonly outageTimeoutMs?: number
+  readonly closeSubscribers?: boolean
   readonly budget?: MemoryBudget
   readonly maxMemory?: number
   readonly policy?: EvictionPolicy
@@ -185,7 +186,7 @@ export class RedisCluster {
   #serve(options: RedisClusterOptions): Effect.Effect<void, unknown, DistKv | Scope.Scope> {
     return Effect.gen({ self: this }, function*() {
       const { leastLogBytes = 4000, outageTimeoutMs = 30_000, pieceBytes = 200, without = [] } = options
-      const { budget = largestBudget } = options
+      const { budget = largestBudget, closeSubscribers } = options
       const kv = yield* DistKv
       const { nodeId: id } = yield* kv.status
       if (without.includes(id)) return
@@ -217,7 +218,7 @@ export class RedisCluster {
       }
       const capacity = options.gauge?.(id).capacity ?? { containerBytes: Infinity, heapBytes: Infinity }
       const sizes = { pieceBytes, leastLogBytes, budget, maxMemory: options.maxMemory, capacity }
-      const replica = yield* startReplica({ ...parts, ...sizes, stop, outageTimeoutMs }).pipe(
+      const replica = yield* startReplica({ ...parts, ...sizes, stop, outageTimeoutMs, closeSubscribers }).pipe(
         Effect.provideService(DistKv, this.#intercept(id, kv)),
         Effect.provideService(Logger.CurrentLoggers, new Set([...yield* Logger.CurrentLoggers, findDefects]))
       )

@@ -14,43 +14,16 @@ import { findCommand, waitsToPop } from "../commands/Table.ts"
 import type { Output, Text } from "../forwarding/Messages.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { limitsBeforeLogin } from "../protocol/Limits.ts"
-import type { MemoryBudget } from "../protocol/MemoryBudget.ts"
 import { isPlain, outline, type RawRequest, toRequest } from "../protocol/RawRequest.ts"
 import { ProtocolError } from "../protocol/RequestParser.ts"
-import type { ClientState } from "../state/ClientState.ts"
 import { answerGreeting } from "./answerGreeting.ts"
-import type { ClientBuffers } from "./ClientBuffers.ts"
 import { ClientInput, type Demand } from "./ClientInput.ts"
-import { ClientOutput, type OutputTarget, type Piece, toPiece } from "./ClientOutput.ts"
-import type { Closures } from "./Closures.ts"
+import { ClientOutput, type Piece, toPiece } from "./ClientOutput.ts"
+import type { ClientSocket, ConnectionHost } from "./ConnectionHost.ts"
 import * as Limits from "./Limits.ts"
-import { isNamed, type LogIn, type Permit, splitLogin } from "./Login.ts"
-import { type OwnerLink, type OwnerLoss, RemoteClient } from "./RemoteClient.ts"
-
-/** The listener calls the connection's `receive`, `endInput` and `destroy` for the events of this socket. */
-export interface ClientSocket {
-  readonly addresses: Pick<ClientState, "address" | "localAddress">
-  readonly logIn: LogIn
-  readonly write: OutputTarget["write"]
-  readonly setPaused: (isPaused: boolean) => void
-  /** Closes after the output. */
-  readonly end: () => void
-  readonly destroy: () => void
-}
-
-export interface ConnectionHost extends OwnerLink {
-  /** Monotonic milliseconds. */
-  readonly now: () => number
-  readonly fork: (effect: Effect.Effect<void>) => void
-  /** Closes clients if the buffers of all are far too large. */
-  readonly limitBuffers: () => void
-  readonly remove: (connection: Connection) => void
-  /** The option `outageTimeout`. */
-  readonly outageTimeoutMs: number
-  readonly budget: MemoryBudget
-  readonly buffers: ClientBuffers
-  readonly closures: Closures
-}
+import { isNamed, type Permit, splitLogin } from "./Login.ts"
+import { Patience, patienceMs } from "./Patience.ts"
+import { type OwnerLoss, RemoteClient } from "./RemoteClient.ts"
 
 /** Why requests find no owner. */
 export interface Outage {
@@ -59,8 +32,6 @@ export interface Outage {
   readonly code: string | null
 }
 
-/** A client whose input ends after so long a wait has given up. Others, such as `nc`, end it at once, and read on. */
-const patienceMs = 100
 /** The pause before a login that found no quorum is checked again. */
 const loginRetryMs = 100
 
@@ -75,15 +46,13 @@ export class Connection {
   readonly #host: ConnectionHost
   /** What the greeting has chosen. */
   readonly #settings: Settings
-  /** How long the oldest request has waited during outages. */
-  #outageMs = 0
+  readonly #patience: Patience
   /** Why the login that is being checked has to wait. */
   #loginProblem: string | null = null
   readonly #input: ClientInput
   readonly #output: ClientOutput
-  /** When the waits for a login, for its check, and for the next answer have begun. */
-  readonly #since = { login: 0, check: 0, answer: 0 }
-  #inputEndedAt: number | null = null
+  /** When the waits for a login and for its check have begun. */
+  readonly #since = { login: 0, check: 0 }
 
   constructor(id: number, socket: ClientSocket, host: ConnectionHost) {
     this.id = id
@@ -91,6 +60,7 @@ export class Connection {
     this.#settings = { id, protocol: 2, name: "", database: 0 }
     this.#socket = socket
     this.#host = host
+    this.#patience = new Patience(host.now)
     this.#input = new ClientInput(host.buffers, this.remote, socket.setPaused)
     const onRead = (bytes: number): void => {
       if (bytes > 0) this.remote.reportRead(bytes)
@@ -128,16 +98,26 @@ export class Connection {
     this.#host.limitBuffers()
   }
 
-  /** The requests that have arrived are still answered. */
+  /** The client sends no more. Its requests are still answered, unless it has given up and no owner has them. */
   endInput(): void {
-    this.#inputEndedAt ??= this.#host.now()
+    const { receivedAt } = this.#input
+    const loginMs = this.#phase === "loggingIn" ? this.#host.now() - Math.max(this.#since.check, receivedAt) : 0
+    this.#patience.endInput(this.remote.size > 0 ? this.#patience.waitedMs : loginMs)
+    const isWithOwner = this.remote.size > 0 && this.#host.takesRequests()
+    if (this.#patience.input === "givenUp" && !isWithOwner) this.#close()
+    else this.#readRequests()
+  }
+
+  /** This node shuts down. The requests that have arrived are still answered. */
+  drain(): void {
+    this.#patience.endInput(0)
     this.#readRequests()
   }
 
   destroy(): void {
     this.#leaveOwner()
     this.#output.drop()
-    this.#host.remove(this)
+    this.#host.remove(this.id)
     this.#socket.destroy()
   }
 
@@ -156,8 +136,7 @@ export class Connection {
     if (this.#phase === "closed") return
     if (output.close === "now") return this.expel(Limits.describeUnread(this.#host.budget.clientBytes))
     this.remote.takeOutput(output)
-    this.#since.answer = this.#host.now()
-    this.#outageMs = 0
+    this.#patience.beginWait()
     const passed = this.remote.hasGap ? { ...output, published: undefined } : output
     if (!this.#output.writeOutput(passed, messages)) return this.expel("its replies were lost by a defect of distkv")
     if (output.close !== undefined) this.#close()
@@ -166,9 +145,7 @@ export class Connection {
   }
 
   loseOwner(loss: OwnerLoss): void {
-    const { remote } = this
-    if (this.#phase === "closed") return
-    if (!remote.loseOwner(loss)) this.#close()
+    if (this.#patience.input === "givenUp" || !this.remote.loseOwner(loss)) this.#close()
   }
 
   /** If it is a subscriber, it gets its replies but no more messages, and is then closed. */
@@ -187,8 +164,8 @@ export class Connection {
 
   joinOwner(): void {
     if (this.#phase === "closed") return
-    this.remote.joinOwner(this.#inputEndedAt !== null)
-    if (this.remote.size === 0) this.#outageMs = 0
+    this.remote.joinOwner(this.#patience.input !== "open")
+    if (this.remote.size === 0) this.#patience.beginWait()
   }
 
   /** Enforces the time limits of the client itself. */
@@ -219,10 +196,9 @@ export class Connection {
     }
     const isWaiting = this.remote.size > 0 || this.remote.state.isSubscribed
     if (outage === null || this.#phase === "closed" || !isWaiting) return null
-    this.#outageMs += Math.min(elapsedMs, this.#host.now() - this.#since.answer)
     const { code, reason } = outage
     const limitMs = Math.min(this.#host.outageTimeoutMs, code === null ? Infinity : Limits.lastingFailureMs)
-    if (this.#outageMs < limitMs) return null
+    if (this.#patience.countOutage(elapsedMs) < limitMs) return null
     this.#close(
       code === null || this.remote.mayHaveWritten ? "" : encodeError(`${code} ${reason}`).repeat(this.remote.size)
     )
@@ -233,7 +209,7 @@ export class Connection {
     if (this.permit?.isValid() === false) return this.destroy()
     while (this.#phase === "open") {
       const next = this.#input.peek(this.permit === null ? limitsBeforeLogin : this.#host.budget.request)
-      if (next === undefined && this.#inputEndedAt !== null) this.#end()
+      if (next === undefined && this.#patience.input !== "open") this.#end()
       if (next === undefined || this.#mustWait(next)) break
       this.#input.advance()
       if (next instanceof ProtocolError) this.#refuse(next)
@@ -249,7 +225,7 @@ export class Connection {
     if (next === undefined) return "next"
     // Many clients read nothing until they have sent their whole pipeline, so each side would wait for the other.
     const { readAt, unreadBytes } = this.#output
-    const isStuck = unreadBytes > 0 && this.#host.now() - Math.max(readAt, this.#since.answer) > patienceMs
+    const isStuck = unreadBytes > 0 && Math.min(this.#host.now() - readAt, this.#patience.waitedMs) > patienceMs
     return isStuck && this.permit !== null ? "ahead" : "none"
   }
 
@@ -320,10 +296,8 @@ export class Connection {
       remote.greet(settings)
       return this.#write(reply)
     }
-    if (this.#host.now() - (this.#inputEndedAt ?? Infinity) > patienceMs && waitsToPop(outline(request))) {
-      return this.#end()
-    }
-    if (remote.size === 0) this.#since.answer = this.#host.now()
+    if (this.#patience.hasEndedLongAgo && waitsToPop(outline(request))) return this.#end()
+    if (remote.size === 0) this.#patience.beginWait()
     remote.add(request)
   }
 
@@ -335,7 +309,7 @@ export class Connection {
     if (this.remote.size === 0) return this.#close()
     this.#phase = "ending"
     this.#input.next = undefined
-    this.remote.end(this.#inputEndedAt !== null && this.#host.now() - this.#since.answer > patienceMs)
+    this.remote.end(this.#patience.input !== "open" && this.#patience.waitedMs > patienceMs)
   }
 
   #close(lastOutput: Bytes = ""): void {

@@ -19,7 +19,8 @@ import {
 import { ClientBuffers } from "./ClientBuffers.ts"
 import { measureOutput, type Piece, shareMessage } from "./ClientOutput.ts"
 import { Closures } from "./Closures.ts"
-import { type ClientSocket, Connection, type ConnectionHost, type Outage } from "./Connection.ts"
+import { Connection, type Outage } from "./Connection.ts"
+import type { ClientSocket, ConnectionHost } from "./ConnectionHost.ts"
 import { Crowding } from "./Crowding.ts"
 import { maxConnections, maxConnectionsBeforeLogin } from "./Limits.ts"
 import { OwnerChannel } from "./OwnerChannel.ts"
@@ -68,7 +69,7 @@ export class Forwarder {
     this.#channels = channels
     this.#nextId = firstId
     this.#subscribers = new Subscribers(host.closeSubscribers)
-    const remove = ({ id }: Connection): void => {
+    const remove = (id: number): void => {
       if (this.#connections.delete(id) && this.size === 0) this.#isEmpty.openUnsafe()
     }
     this.#checkedAt = host.now()
@@ -168,7 +169,7 @@ export class Forwarder {
   /** Answers the requests that have arrived, within this time, and closes all connections. */
   drain(timeoutMs: number): Effect.Effect<void> {
     return Effect.gen({ self: this }, function*() {
-      for (const connection of this.#connections.values()) connection.endInput()
+      for (const connection of this.#connections.values()) connection.drain()
       yield* Effect.timeoutOption(Effect.interruptible(this.#isEmpty.await), timeoutMs)
       for (const connection of this.#connections.values()) connection.destroy()
     })

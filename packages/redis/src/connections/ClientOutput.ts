@@ -1,6 +1,6 @@
 /** What one client has not read yet. A large published message is one buffer for all the sockets that send it. */
-import type { Output, Text } from "../forwarding/Messages.ts"
-import { measureReferred, skipReference } from "../forwarding/ReplyReference.ts"
+import type { Hold, Output, Text } from "../forwarding/Messages.ts"
+import { findReference, measureReferred, skipReference } from "../forwarding/ReplyReference.ts"
 import { largeBytes, release } from "../protocol/LargeBuffers.ts"
 import type { ClientBuffers } from "./ClientBuffers.ts"
 import { readStepBytes, sharedMessageBytes } from "./Limits.ts"
@@ -69,8 +69,8 @@ export class ClientOutput {
   unreadBytes = 0
   /** When the client last read something, or had nothing to read. */
   readAt = 0
-  /** The replies of the last `Hold`, until the next `Output`. */
-  held: Text | undefined
+  /** The last one, until the next `Output`. */
+  held: Hold<Text> | undefined
   readonly #buffers: ClientBuffers
   readonly #target: OutputTarget
   readonly #waiting = new Set<{ readonly piece: Piece }>()
@@ -89,13 +89,14 @@ export class ClientOutput {
   /** `messages` are those of the same packet. Returns false if it refers to replies that are not held. */
   writeOutput(output: Output<Text>, messages: ReadonlyArray<Piece>): boolean {
     const { held } = this
-    const referredBytes = measureReferred(output)
+    const reference = findReference(output)
     this.held = undefined
-    if (referredBytes > 0) {
-      if (held?.length !== referredBytes) return false
-      this.write(toPiece(held))
+    if (reference !== undefined) {
+      if (held?.reference !== reference) return false
+      this.write(toPiece(held.texts[0]))
     }
-    for (const piece of arrangeOutput(referredBytes > 0 ? skipReference(output) : output, messages)) this.write(piece)
+    const rest = reference === undefined ? output : skipReference(output)
+    for (const piece of arrangeOutput(rest, messages)) this.write(piece)
     return true
   }
 

@@ -11,7 +11,7 @@
 import { Effect } from "effect"
 import type { Settings } from "../commands/Greeting.ts"
 import { findCommand, waitsToPop } from "../commands/Table.ts"
-import type { Output, Text } from "../forwarding/Messages.ts"
+import type { Hold, Output, Text } from "../forwarding/Messages.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { limitsBeforeLogin } from "../protocol/Limits.ts"
 import { isPlain, outline, type RawRequest, toRequest } from "../protocol/RawRequest.ts"
@@ -127,7 +127,7 @@ export class Connection {
     this.destroy()
   }
 
-  hold(replies: Text): void {
+  hold(replies: Hold<Text>): void {
     this.#output.held = replies
   }
 
@@ -138,7 +138,7 @@ export class Connection {
     this.remote.takeOutput(output)
     this.#patience.beginWait()
     const passed = this.remote.hasGap ? { ...output, published: undefined } : output
-    if (!this.#output.writeOutput(passed, messages)) return this.expel("its replies were lost by a defect of distkv")
+    if (!this.#output.writeOutput(passed, messages)) return this.expel("this replica lacks its stored replies")
     if (output.close !== undefined) this.#close()
     else if (this.remote.hasGap) this.#end()
     else this.#readRequests()

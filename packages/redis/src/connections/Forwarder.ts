@@ -211,7 +211,7 @@ export class Forwarder {
       case "Published":
         return this.#delivered.update(message.ids)
       case "Hold":
-        return this.#connections.get(message.id)?.hold(message.texts[0])
+        return this.#connections.get(message.id)?.hold(message)
       case "Welcome":
         return this.#join(channel, message)
       case "Roster":

@@ -56,9 +56,9 @@ export class Clients implements Omit<EngineHost, "log"> {
   }
 
   /** The last batch is committed, and its output has been sent. */
-  beginBatch(): void {
+  beginBatch(now: number): void {
     this.outbox.beginBatch()
-    this.runs.beginBatch()
+    this.runs.beginBatch(now)
     this.#engine().noteCommit()
   }
 

@@ -97,8 +97,9 @@ export class Outbox {
       const written = client.replies?.endBatch(state !== undefined)
       if (written !== undefined && holders?.has(client) === true) {
         const { text } = written.replies.at(-1)!
-        post(holds, client, { _tag: "Hold", id: client.id, texts: [text] })
-        client.text = this.#runs.storeReference(channel, written) + client.text.slice(text.length)
+        const reference = this.#runs.storeReference(channel, written)
+        post(holds, client, { _tag: "Hold", id: client.id, reference, texts: [text] })
+        client.text = reference + client.text.slice(text.length)
       } else if (written !== undefined) this.#runs.store(channel, written)
       if (published?.hasAny === true) post(outputs, client, published.take((id) => this.#runs.mayBeRepeated(id)))
       post(outputs, client, this.#takeOutput(client, state, undefined))

@@ -141,7 +141,7 @@ export class Runner {
     const [engine, clients, began] = [this.#engine, this.#clients, elapsedMs()]
     const readTime = (): number => now + Math.floor(elapsedMs() - began)
     const readers = new Set<number>()
-    clients.beginBatch()
+    clients.beginBatch(now)
     this.#inbox.take(inputs, now, { isCommitting: false })
     engine.diskLimit = diskLimit
     engine.setCluster({ hasLevel2: storesReplies, voters })

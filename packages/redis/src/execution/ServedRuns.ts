@@ -53,6 +53,7 @@ export class ServedRuns {
   /** Since when this owner has missed each run. One that has left is missed since ever. */
   readonly #absentSince = new Map<Bytes, number>()
   #searchedAt = -Infinity
+  #batchTime = 0
   /** What the last batch would have stored without references. */
   #referred: Array<readonly [channel: number, written: Written]> = []
 
@@ -123,7 +124,7 @@ export class ServedRuns {
 
   /** False once the request's replica has its reply or has closed its connection, or if the run has ended. */
   mayBeRepeated([runId, client, request]: MessageId): boolean {
-    const run = this.#byChannel.values().find(({ id }) => id === runId)
+    const run = [...this.#byChannel.values()].find(({ id }) => id === runId)
     if (run === undefined) return this.#engine().runs.all.has(runId)
     return request > (run.clients.get(client)?.confirmed ?? Infinity)
   }
@@ -171,7 +172,7 @@ export class ServedRuns {
   storeReference(channel: number, written: Written): Bytes {
     const run = this.#byChannel.get(channel)!
     const { from, text, to } = written.replies.at(-1)!
-    const reference = referTo(text)
+    const reference = referTo(text, this.#batchTime)
     this.#referred.push([channel, { ...written, replies: [...this.#findKept(run, written), ...written.replies] }])
     this.#store(run, { ...written, confirmed: from, replies: [{ from, to, text: reference }] })
     return reference
@@ -182,7 +183,8 @@ export class ServedRuns {
     for (const [channel, written] of this.#referred) if (channels.includes(channel)) this.store(channel, written)
   }
 
-  beginBatch(): void {
+  beginBatch(now: number): void {
+    this.#batchTime = now
     if (this.#referred.length > 0) this.#referred = []
   }
 

@@ -94,6 +94,7 @@ export interface Receipt {
 export interface Hold<T extends Text = Bytes> {
   readonly _tag: "Hold"
   readonly id: number
+  readonly reference: Bytes
   readonly texts: readonly [T]
 }
 

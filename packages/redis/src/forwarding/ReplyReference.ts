@@ -1,25 +1,30 @@
 /**
  * A reference takes the place of replies that a replica holds, in the journal and at the beginning of an `Output`. It is
- * `@` and their size in ten digits. No reply begins like that. Owners pass stored replies on unread, and only to the run
- * for which they were stored, so an owner of 0.6.0 does the right thing with a reference too.
+ * `@`, with which no reply begins, their size, and the time of their batch, which tells two executions apart. Owners pass
+ * stored replies on unread, and only to their run. So an owner of 0.6.0 does the right thing with a reference too.
  */
 import type { Bytes } from "../protocol/Bytes.ts"
 import type { Output, Text } from "./Messages.ts"
 
 const mark = "@"
 const markCode = mark.charCodeAt(0)
-const referenceBytes = 11
+const [sizeDigits, timeDigits] = [10, 16]
+const referenceBytes = mark.length + sizeDigits + timeDigits
 
-export const referTo = (replies: Bytes): Bytes => mark + String(replies.length).padStart(referenceBytes - 1, "0")
+export const referTo = (replies: Bytes, time: number): Bytes =>
+  mark + String(replies.length).padStart(sizeDigits, "0") + time.toFixed(0).padStart(timeDigits, "0")
 
 const cut = (text: Text, start: number, end?: number): Text =>
   typeof text === "string" ? text.slice(start, end) : text.subarray(start, end)
 
-/** The size of the replies to which an output refers, or 0. */
-export const measureReferred = ({ texts: [text] }: Output<Text>): number =>
+export const findReference = ({ texts: [text] }: Output<Text>): Bytes | undefined =>
   (typeof text === "string" ? text.charCodeAt(0) : text[0]) === markCode
-    ? Number(String(cut(text, 1, referenceBytes)))
-    : 0
+    ? String(cut(text, 0, referenceBytes))
+    : undefined
+
+/** The size of the replies to which an output refers, or 0. */
+export const measureReferred = (output: Output<Text>): number =>
+  Number(findReference(output)?.slice(mark.length, -timeDigits) ?? 0)
 
 /** What follows the reference. */
 export const skipReference = (output: Output<Text>): Output<Text> => ({

@@ -1,5 +1,6 @@
 /** The journal grows with changes, and not with reads. Each reply still outlasts its owner (I214). */
 import { assert, describe, it } from "vitest"
+import { referTo } from "../../src/forwarding/ReplyReference.ts"
 import { prefix } from "../../src/replication/Layout.ts"
 import { smallBudget } from "../connections/SmallReplica.ts"
 import { beginCluster, type Plain, type RedisClusterOptions } from "../simulation/RedisCluster.ts"
@@ -113,4 +114,12 @@ it("a replica that sends no receipts delays the writes of others once, and brief
   const usualMs = timeWrites()
   cluster.lanes.deaf.add(other)
   assert.isBelow(timeWrites(), usualMs + 100)
+})
+
+it("the replies of another execution are never passed on", () => {
+  const { client } = begin()
+  const { connection } = client
+  connection.hold({ _tag: "Hold", id: connection.id, reference: referTo(":1\r\n", 1000), texts: [":1\r\n"] })
+  connection.takeOutput({ _tag: "Output", id: connection.id, answered: 1, texts: [referTo(":2\r\n", 2000)] })
+  assert.deepStrictEqual([client.replies, client.isClosed], [[], true])
 })

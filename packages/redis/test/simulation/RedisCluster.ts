@@ -16,6 +16,7 @@ import { parseReply } from "../../src/protocol/ReplyParser.ts"
 import { type RedisReplica, startReplica } from "../../src/RedisReplica.ts"
 import type { JournalSizes } from "../../src/replication/Parts.ts"
 import type { EvictionPolicy } from "../../src/state/EngineOptions.ts"
+import { ChannelWatch } from "./ChannelWatch.ts"
 import { actAsOlder, knownTo050, knownTo060 } from "./OlderReplica.ts"
 import { type Host, SimLanes } from "./SimLanes.ts"
 
@@ -55,6 +56,7 @@ export class SimClient {
   unread: Array<() => void> | null = null
   /** Is called once, after the next reply or the end of the connection. */
   onNews: (() => void) | null = null
+  onReply: ((reply: Plain) => void) | null = null
   readonly #host: Host
   #isClosed = false
 
@@ -68,6 +70,7 @@ export class SimClient {
       const buffer = typeof bytes === "string" ? Buffer.from(bytes, "latin1") : bytes
       for (let parsed, at = 0; (parsed = parseReply(buffer, at)) !== undefined; at = parsed.end) {
         this.replies.push(toPlain(parsed.reply))
+        this.onReply?.(this.replies.at(-1)!)
       }
       if (this.unread === null) host.after(0, written)
       else this.unread.push(written)
@@ -127,9 +130,12 @@ export class RedisCluster {
   readonly logged: Array<string> = []
   /** Those of each node, as of its last start. */
   readonly channels = new Map<string, Channels>()
+  readonly watches = new Map<string, ChannelWatch>()
+  readonly options: RedisClusterOptions
   readonly #replicas = new Map<string, { readonly replica: RedisReplica; readonly host: Host }>()
 
   constructor(options: RedisClusterOptions = {}) {
+    this.options = options
     this.sim = SimCluster.make({ ...options, app: Layer.effectDiscard(Effect.suspend(() => this.#serve(options))) })
     this.lanes = new SimLanes(this.sim)
     this.sim.start()
@@ -193,6 +199,10 @@ export class RedisCluster {
       const [host, channels] = [this.sim.node(id).host!, new Channels()]
       if (options.older?.includes(id) === true) actAsOlder(channels, knownTo050)
       if (options.previous?.includes(id) === true) actAsOlder(channels, knownTo060)
+      this.watches.set(
+        id,
+        new ChannelWatch(channels, (text) => this.sim.world.violate("I217", `${text} was sent again`))
+      )
       const clock = yield* Clock.Clock
       const run = this.#makeRunner(id, clock, options)
       // A defect is logged together with what was thrown.

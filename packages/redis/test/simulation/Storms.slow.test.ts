@@ -63,6 +63,7 @@ const begin = (seed: number, { learners = 0, ...options }: Shape = {}): [RedisCl
     without: seed % 3 === 0 ? ["n1"] : [],
     // Faults may follow each other for long.
     outageTimeoutMs: 120_000,
+    closeSubscribers: seed % 4 === 2,
     nodes: seed % 5 === 0 ? 5 : 3,
     fuzz: seed % 2 === 0 ? { preemptEvery: 50 } : undefined,
     clocks: () => ({ wallOffsetMs: random.int(-3000, 3000) }),
@@ -158,10 +159,11 @@ const shapes: ReadonlyArray<readonly [string, Shape]> = [
   ["one voter and two learners", { nodes: 3, learners: 2 }],
   ["five voters", { nodes: 5 }],
   ["read leases", { nodes: 3, settings: { ...defaultSimSettings, clockDrift: 0.1 } }],
-  ["a replica of 0.5.0", { nodes: 3, ...atLevel(1), older: ["n2"] }]
+  ["a replica of 0.5.0", { nodes: 3, ...atLevel(1), older: ["n2"] }],
+  ["a replica of 0.6.0", { nodes: 3, previous: ["n2"] }]
 ]
 
-it.for(listSeeds(isFull ? 70 : shapes.length).map((seed) => [seed, ...shapes[seed % shapes.length]!] as const))(
+it.for(listSeeds(isFull ? 80 : shapes.length).map((seed) => [seed, ...shapes[seed % shapes.length]!] as const))(
   "seed %i: with %s, reads are linearizable among faults (I160)",
   { timeout: 600_000 },
   ([seed, , shape]) => {
@@ -226,6 +228,28 @@ it.for(listSeeds(isFull ? 40 : 2))(
     }
     assertOutcome(cluster, workload)
     assert.deepStrictEqual(workload.disturbances, [])
+  }
+)
+
+it.for(listSeeds(isFull ? 40 : 1))(
+  "seed %i: crashes close nobody on other replicas (I216)",
+  { timeout: 600_000 },
+  (seed) => {
+    const [cluster, workload, random] = begin(seed, { closeSubscribers: false })
+    const { sim } = cluster
+    let holds = 0
+    for (let round = 0; round < 4; round++) {
+      sim.run(random.between(1000, 2000))
+      const owner = cluster.awaitOwner()
+      for (const watch of cluster.watches.values()) holds += watch.holds
+      faults[random.pick(["kill", "killAfterCommit"])]!(cluster, owner, random)
+      sim.until("the crash", () => cluster.afterPiece === null)
+      cluster.awaitOwner()
+      sim.converge()
+    }
+    assertOutcome(cluster, workload)
+    assert.deepStrictEqual(workload.disturbances, [])
+    assert.isAbove(holds, 0)
   }
 )
 

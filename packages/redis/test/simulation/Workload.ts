@@ -5,17 +5,11 @@
 import type { Prng } from "@distkv/simulator"
 import { isDeepStrictEqual } from "node:util"
 import { GroupHistory } from "./GroupHistory.ts"
+import { greetStepByStep, type Habit, page, publishNumbers, shareConnection, timeOut } from "./LibraryClients.ts"
 import { ListHistory } from "./ListHistory.ts"
-import { isError, type Program } from "./Programs.ts"
-import type { Plain, RedisCluster, SimClient } from "./RedisCluster.ts"
-
-/** `shard` gets the same messages as `news`, and `events` the deletions of keys with unique names. */
-const subscriptions = {
-  news: "SUBSCRIBE news",
-  shard: "SSUBSCRIBE news",
-  plain: "SUBSCRIBE plain",
-  events: "SUBSCRIBE __keyevent@4__:del"
-}
+import { MessageHistory, type Subscription, subscriptions } from "./MessageHistory.ts"
+import { isError, type Program, type Stage } from "./Programs.ts"
+import type { Plain, RedisCluster } from "./RedisCluster.ts"
 
 export class Workload {
   readonly counts = { written: 0, unknown: 0, refused: 0, expired: 0, messages: 0, events: 0, delivered: 0 }
@@ -32,11 +26,9 @@ export class Workload {
   readonly #side: ListHistory
   readonly #group: GroupHistory
   readonly #refused = new Set<string>()
-  readonly #subscribers: Array<SimClient> = []
+  readonly #messages: MessageHistory
   readonly #moved: Array<Plain> = []
   readonly #timed: Array<{ readonly key: string; wasGone: boolean }> = []
-  /** The subscribers to plain `PUBLISH`es, which need no commit, and to events, by their node and channel. */
-  readonly #listeners: Array<{ readonly id: string; readonly client: SimClient }> = []
   /** The pops whose replies nobody got, and the optimistic increments that have happened or may have. */
   readonly #open = { moves: 0, swaps: 0 }
   #swaps = 0
@@ -53,6 +45,8 @@ export class Workload {
     this.#all = new ListHistory(stage, "all")
     this.#side = new ListHistory(stage, "side")
     this.#group = new GroupHistory(stage, first)
+    this.#messages = new MessageHistory(stage)
+    cluster.ask(first, "SELECT 5", `SET page ${page}`)
     const hasLevel2 = cluster.ask(first, "CONFIG SET notify-keyspace-events Eg")[0] === "+OK"
     for (const id of cluster.sim.ids) {
       this.#keepRunning(id, () => this.#write())
@@ -67,6 +61,8 @@ export class Workload {
       this.#keepRunning(id, () => this.#swap(), 400)
       this.#keepRunning(id, "news")
       this.#keepRunning(id, "plain")
+      this.#keepRunning(id, "numbered")
+      for (const habit of [greetStepByStep, timeOut, shareConnection, publishNumbers]) this.#play(id, stage, habit)
     }
   }
 
@@ -89,7 +85,6 @@ export class Workload {
       Array<string>,
       Array<string>
     ]
-    const places = new Map(all.map((token, i) => [token, i + 1]))
     this.counts.unknown += this.#all.check(all)
     this.#side.check(this.#cluster.ask(id, "SELECT 3", "LRANGE side 0 -1")[1] as Array<string>)
     this.#group.check(id)
@@ -101,18 +96,9 @@ export class Workload {
     this.#expect("I190", done.length - this.#moved.length <= this.#open.moves, "nobody has got a moved element")
     const swaps = Number(this.#cluster.ask(id, "SELECT 3", "GET swapped")[1]) - this.#swaps
     this.#expect("I161", swaps >= 0 && swaps <= this.#open.swaps, `${swaps} increments under WATCH are unexplained`)
-    for (const listeners of Map.groupBy(this.#listeners, (one) => one.id).values()) {
-      const got = listeners.flatMap(({ client }) => client.replies.slice(1).map((one) => (one as Array<string>)[2]))
-      this.#expect("I164", new Set(got).size === got.length, "a message has arrived twice")
-      if (listeners[0]!.id.endsWith("events")) this.counts.events += got.length
-    }
-    for (const { isClosed, replies } of this.#subscribers) {
-      const got = replies.slice(1).map((message) => (message as Array<string>)[2]!)
-      const first = (places.get(got[0]!) ?? Infinity) - 1
-      const expected = all.slice(first, isClosed ? first + got.length : undefined)
-      this.#expect("I164", isDeepStrictEqual(got, expected), `a subscriber has got other messages, from ${got[0]} on`)
-      this.counts.messages += got.length
-    }
+    this.#messages.check(all)
+    this.counts.events = this.#messages.count("events")
+    this.counts.messages = Math.min(this.#messages.count("news"), this.#messages.count("numbered"))
     this.#cluster.sim.check()
   }
 
@@ -198,7 +184,7 @@ export class Workload {
   }
 
   /** Repeats a program on one connection after another. With a channel instead, the client subscribes. */
-  #keepRunning(id: string, step: (() => Program) | keyof typeof subscriptions, pauseMs: number = 80): void {
+  #keepRunning(id: string, step: (() => Program) | Subscription, pauseMs: number = 80): void {
     const { world } = this.#cluster.sim
     const reconnect = (): void => void world.after(100, () => this.#keepRunning(id, step, pauseMs))
     const replica = this.#cluster.find(id)
@@ -206,8 +192,7 @@ export class Workload {
     if (replica === undefined) return reconnect()
     const subscribes = typeof step === "string"
     const client = this.#cluster.connect(id).send(subscribes ? subscriptions[step] : "SELECT 3")
-    if (step === "news" || step === "shard") this.#subscribers.push(client)
-    if (step === "plain" || step === "events") this.#listeners.push({ id: `${id} ${step}`, client })
+    if (subscribes) this.#messages.add(id, step, client)
     // Nothing tells a client that its process has died.
     const watch = (): void => void (client.isClosed ? client.tell() : this.#isStopped || world.after(200, watch))
     watch()
@@ -219,9 +204,7 @@ export class Workload {
     const poll = (program: Program | undefined, expected: number): void => {
       if (client.replies.length < expected) {
         if (!client.isClosed) return void (client.onNews = () => world.after(0, () => poll(program, expected)))
-        if (this.#cluster.find(id) !== replica) return reconnect()
-        this.disturbances.push(`${world.now}: a connection to ${id} was closed`)
-        this.#expect("I190", subscribes || !this.mustStayOpen, `a connection to ${id} was closed`)
+        if (this.#cluster.find(id) === replica) this.#noteClosing(id, subscribes)
         return reconnect()
       }
       const replies = client.replies.splice(0)
@@ -237,6 +220,44 @@ export class Workload {
       } else world.after(this.#random.exponential(pauseMs), begin)
     }
     poll(undefined, subscribes ? Infinity : 1)
+  }
+
+  /** Plays a habit on one connection after another. */
+  #play(id: string, stage: Stage, habit: Habit): void {
+    const { world } = this.#cluster.sim
+    const reconnect = (): void => void world.after(100, () => this.#play(id, stage, habit))
+    const replica = this.#cluster.find(id)
+    if (this.#isStopped) return
+    if (replica === undefined || this.isIdle) return reconnect()
+    const [client, host] = [this.#cluster.connect(id), this.#cluster.sim.node(id).host!]
+    const callers: Array<(reply: Plain) => void> = []
+    let isDone = false
+    const done = (): void => {
+      isDone = true
+      host.arrive(() => client.connection.endInput())
+      reconnect()
+    }
+    const after = (ms: number, then: () => void): void =>
+      void world.after(ms, () => isDone || this.#isStopped || then())
+    const pause = (meanMs: number, then: () => void): void =>
+      after(this.#random.exponential(meanMs), () => this.isIdle ? pause(100, then) : then())
+    const call = (request: string, then: (reply: Plain) => void): void => {
+      callers.push(then)
+      client.send(request)
+    }
+    const watch = (): void => {
+      if (!client.isClosed) return after(50, watch)
+      if (this.#cluster.find(id) === replica) this.#noteClosing(id, false)
+      done()
+    }
+    client.onReply = () => after(0, () => callers.shift()!(client.replies.shift()!))
+    watch()
+    habit(stage, { id, name: `k${++this.#tokens}`, call, pause, done: () => void (isDone || done()) })
+  }
+
+  #noteClosing(id: string, isSubscriber: boolean): void {
+    this.disturbances.push(`${this.#cluster.sim.now}: a connection to ${id} was closed`)
+    this.#expect("I190", isSubscriber || !this.mustStayOpen, `a connection to ${id} was closed`)
   }
 
   #expect(invariant: string, holds: boolean, otherwise: string): void {

@@ -7,6 +7,7 @@
  * committed. Until then, it may call `readEarly`. A follower only calls `apply`, and can become the owner at any time.
  */
 import type { Inspection, InspectionRequest } from "../inspection/Inspector.ts"
+import type { RecencyWriter } from "../keyspace/Recency.ts"
 import type { RunChange, RunTable } from "../keyspace/RunTable.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import type { Room } from "../state/Capacity.ts"
@@ -20,6 +21,8 @@ export interface Image {
    * slices in order to a new engine restores the key space, including the meaning of scan cursors.
    */
   next(bytes: number): Uint8Array | undefined
+  /** It gives the order of use after the last slice. */
+  readonly recency: Pick<RecencyWriter, "next">
   /** Gives up an image before its end. */
   cancel(): void
 }
@@ -79,6 +82,8 @@ export interface Engine {
    * the bytes are damaged, of a newer format, or do not fit the key space. The engine must then be thrown away.
    */
   apply(effects: Uint8Array): void
+  /** The same for a record of `Image.recency`, right after the slices of its image. */
+  applyRecency(record: Uint8Array): void
   /** Begins an image, when no effects are pending and no other image is open. */
   startImage(): Image
 

@@ -1,5 +1,6 @@
 import { commands, findCommand, nameOfUnknown } from "../commands/Table.ts"
 import { type Inspection, type InspectionRequest, inspectorOf } from "../inspection/Inspector.ts"
+import { applyRecency } from "../keyspace/Recency.ts"
 import { deleteExpired, nextExpiry } from "../keyspace/Reclaiming.ts"
 import type { RunChange, RunTable } from "../keyspace/RunTable.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
@@ -187,6 +188,10 @@ class Executor implements Engine {
 
   apply(effects: Uint8Array): void {
     this.server.keyspace.replay(effects)
+  }
+
+  applyRecency(record: Uint8Array): void {
+    applyRecency(this.server.keyspace.databases, record)
   }
 
   startImage(): Image {

@@ -48,6 +48,9 @@ export interface RunnerStats extends EngineStats, Pick<Room, "bytesPerMs"> {
   readonly roomBytes: number
 }
 
+/** An image has its records of effects first, and then those of `Recency.ts`. */
+export type RecordKind = "effects" | "recency"
+
 /** After the last two, the runner needs a `reset`. */
 export type Applied =
   | { readonly _tag: "Applied"; readonly stats: RunnerStats }
@@ -122,10 +125,11 @@ export class Runner {
   }
 
   /** Applies records of the journal. */
-  apply(records: ReadonlyArray<Uint8Array>): Applied {
+  apply(records: ReadonlyArray<Uint8Array>, kind: RecordKind = "effects"): Applied {
     try {
       for (const record of records) {
-        this.#engine.apply(record)
+        if (kind === "effects") this.#engine.apply(record)
+        else this.#engine.applyRecency(record)
         const { holdsKeys, reason } = this.#findRoom()
         if (!holdsKeys) return { _tag: "OutOfMemory", keyBytes: this.#engine.keyBytes, reason }
       }
@@ -199,9 +203,10 @@ export class Runner {
     this.#image = this.#engine.startImage()
   }
 
-  /** Undefined after the last slice. */
-  sliceImage(bytes: number): Uint8Array | undefined {
-    const slice = this.#image!.next(bytes)
+  /** Undefined after the last slice of that kind. */
+  sliceImage(bytes: number, kind: RecordKind = "effects"): Uint8Array | undefined {
+    if (kind === "effects") return this.#image!.next(bytes)
+    const slice = this.#image!.recency.next(bytes)
     if (slice === undefined) this.#image = undefined
     return slice
   }

@@ -3,6 +3,7 @@ import { type Effect, noDeadline } from "./Effect.ts"
 import { EffectWriter, type Recorded } from "./EffectCodec.ts"
 import { type Group, listByName } from "./Groups.ts"
 import { isSmall, pack, unpack } from "./Packing.ts"
+import { RecencyWriter } from "./Recency.ts"
 import { unpackEntries } from "./StreamBlock.ts"
 import { type Entry, isCollection } from "./Values.ts"
 
@@ -68,14 +69,16 @@ const copyEntry = (entry: Entry): Entry | Iterable<Effect> => {
 
 /** Writes the key space of one moment as effects, in slices. An entry that changes before its turn is copied first. */
 export class ImageWriter {
+  readonly recency: RecencyWriter
   private readonly number: number
   private readonly preserved = new Map<Entry, Entry | Iterable<Effect>>()
   private readonly writer = new EffectWriter()
   private steps: Iterator<void> | undefined
 
   /** It empties the arrays. All their entries have an `image` below `number`, and later ones must not. */
-  constructor(number: number, databases: ReadonlyArray<Array<Entry | undefined>>, others: ReadonlyArray<Recorded>) {
+  constructor(number: number, databases: ReadonlyArray<Array<Entry>>, others: ReadonlyArray<Recorded>) {
     this.number = number
+    this.recency = new RecencyWriter(databases)
     this.steps = this.writeAll(databases, others)
   }
 
@@ -108,6 +111,7 @@ export class ImageWriter {
     for (const [database, entries] of databases.entries()) {
       for (let i = 0; i < entries.length; i++) {
         const entry = entries[i]!
+        this.recency.add(database, i, entry)
         const copy = this.preserved.get(entry) ?? entry
         // A key that has been deleted or replaced must not stay in memory until the image ends.
         entries[i] = undefined

@@ -20,6 +20,7 @@ import { KeyTable } from "./KeyTable.ts"
 import { sizeOfScript, type Usage } from "./Memory.ts"
 import { OpenValues } from "./OpenValues.ts"
 import { createCollection } from "./Packing.ts"
+import { highestRank } from "./Recency.ts"
 import { isRunChange, type RunChange, RunTable } from "./RunTable.ts"
 import { Stream } from "./Stream.ts"
 import { UncommittedKeys } from "./UncommittedKeys.ts"
@@ -28,6 +29,8 @@ import { changeValue, typeCreatedBy } from "./ValueChanges.ts"
 import { type Entry, isCollection } from "./Values.ts"
 
 const longKeyBytes = 1024
+/** The least that a time in milliseconds can be raised by. */
+const leastStepMs = 2 ** -10
 const noChanges = new Changes(0)
 
 const addEntry = (table: KeyTable, entry: Entry, position: number): void => table.add(entry, position)
@@ -77,6 +80,8 @@ export class Keyspace {
   private readonly timeLimit: TimeLimit
   private image: ImageWriter | undefined
   private imageNumber = 0
+  /** What a change sets `usedAt` to. A replay counts it up, which keeps the order of the writes. */
+  private usedAt: number = highestRank
 
   constructor(limits: ChangeLimits, timeLimit: TimeLimit, mostOpenValues?: number) {
     this.open = new OpenValues(mostOpenValues)
@@ -100,6 +105,7 @@ export class Keyspace {
     this.limitLookUps(writtenKey(effect))
     this.uncommitted.noteChange(effect)
     const before = db.table.usage.bytes
+    this.usedAt = this.now
     this.apply(db, effect, this.undoLog)
     if (this.changes.count === 0) this.changes = new Changes(this.pending.length)
     const { changes } = this
@@ -137,6 +143,8 @@ export class Keyspace {
   replay(effects: Uint8Array): void {
     const reader = new EffectReader(effects)
     for (let effect = reader.next(); effect !== undefined; effect = reader.next()) {
+      // Small integers need no memory of their own. A former owner goes on from its last time instead.
+      this.usedAt = this.now === 0 ? this.usedAt + 1 : Math.max(this.usedAt, this.now) + leastStepMs
       if (isRunChange(effect)) this.runs.apply(effect)
       else this.apply(this.databases[reader.database] ?? mismatch(), effect)
       this.open.packIfMany()
@@ -190,7 +198,9 @@ export class Keyspace {
 
   private findToChange(table: KeyTable, key: Bytes): Entry | undefined {
     const entry = table.entries.get(key)
-    if (entry !== undefined) this.image?.preserve(entry)
+    if (entry === undefined) return undefined
+    this.image?.preserve(entry)
+    entry.usedAt = this.usedAt
     return entry
   }
 
@@ -239,7 +249,7 @@ export class Keyspace {
       type,
       value,
       deadline: noDeadline,
-      usedAt: this.now,
+      usedAt: this.usedAt,
       image: this.imageNumber
     }
     changeValue(entry, effect)

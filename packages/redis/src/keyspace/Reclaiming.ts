@@ -3,7 +3,7 @@ import type { Database } from "./Database.ts"
 import type { Keyspace } from "./Keyspace.ts"
 import type { Entry } from "./Values.ts"
 
-const samplesPerDatabase = 8
+const samplesPerDatabase = 16
 
 /** The first time at which some key is expired, or `Infinity`. */
 export const nextExpiry = ({ databases }: Keyspace): number =>

@@ -99,7 +99,7 @@ export interface Entry {
   value: Value
   /** The last wall time at which the key exists, or `noDeadline`. */
   deadline: number
-  /** When a command last used the key on this replica. */
+  /** When a command last used the key here. For a key from the journal, a lower number that keeps their order. */
   usedAt: number
   /** The number of the latest image that needs nothing more from this entry. */
   image: number

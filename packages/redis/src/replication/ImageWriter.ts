@@ -7,6 +7,7 @@
 import { Guard } from "@distkv/core"
 import { Deferred, Effect, Latch } from "effect"
 import type { RunnerFailed } from "../execution/CallRunner.ts"
+import type { RecordKind } from "../execution/Runner.ts"
 import { release } from "../protocol/LargeBuffers.ts"
 import type { CommitError, Fence } from "./Fence.ts"
 import { imageKey, imagePieceKey, type ImageRecord, logKey, measurePiece, noImage, splitRecord } from "./Layout.ts"
@@ -28,6 +29,12 @@ const imageStep = 16
 const leadFactor = 2
 /** Reads wait too, so after a very large write the commands go on before the image has caught up. */
 const longestWaitMs = 250
+
+/** What has been written of an image. */
+interface Progress extends Pick<ImageRecord, "logBytes" | "upTo"> {
+  pieces: number
+  bytes: number
+}
 
 export class ImageWriter {
   readonly #parts: Parts
@@ -95,26 +102,35 @@ export class ImageWriter {
 
   readonly #write = Effect.fnUntraced(
     function*(this: ImageWriter, { bytes: logBytes, piece: upTo }: Position) {
-      const { leastLogBytes, pieceBytes, replayer, run } = this.#parts
-      const image = { ...noImage, upTo, logBytes }
-      const advance = (): void => this.#allowLog(logBytes + leastLogBytes / 2 + image.bytes / leadFactor)
-      advance()
-      for (let slice; (slice = yield* run("sliceImage", pieceBytes / 2)) !== undefined;) {
-        for (const piece of splitRecord(slice, pieceBytes)) {
-          const key = imagePieceKey(upTo, ++image.pieces)
-          yield* this.#fence.set(key, piece, [Guard.absent(key)])
-          image.bytes += measurePiece(piece)
-          release(piece)
-          advance()
-        }
-        yield* paceWrite(slice.length / leadFactor, replayer.stats)
-        release(slice)
-      }
+      const written = { upTo, logBytes, pieces: 0, bytes: 0 }
+      const pieces = yield* this.#writeSlices(written, "effects")
+      const recencyPieces = yield* this.#writeSlices(written, "recency")
+      const image: ImageRecord = { ...noImage, ...written, pieces, recencyPieces }
       yield* this.#fence.set(imageKey, JSON.stringify(image))
       this.#image = image
     },
     Effect.ensuring(Effect.sync(() => this.#allowLog(Infinity)))
   )
+
+  /** Returns the number of their pieces. */
+  readonly #writeSlices = Effect.fnUntraced(function*(this: ImageWriter, image: Progress, kind: RecordKind) {
+    const { leastLogBytes, pieceBytes, replayer, run } = this.#parts
+    const { logBytes, pieces: earlier, upTo } = image
+    const advance = (): void => this.#allowLog(logBytes + leastLogBytes / 2 + image.bytes / leadFactor)
+    advance()
+    for (let slice; (slice = yield* run("sliceImage", pieceBytes / 2, kind)) !== undefined;) {
+      for (const piece of splitRecord(slice, pieceBytes)) {
+        const key = imagePieceKey(upTo, ++image.pieces)
+        yield* this.#fence.set(key, piece, [Guard.absent(key)])
+        image.bytes += measurePiece(piece)
+        release(piece)
+        advance()
+      }
+      yield* paceWrite(slice.length / leadFactor, replayer.stats)
+      release(slice)
+    }
+    return image.pieces - earlier
+  })
 
   #allowLog(bytes: number): void {
     this.#mostLogBytes = bytes

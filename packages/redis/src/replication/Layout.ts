@@ -80,6 +80,8 @@ const ImageRecord = Schema.Struct({
   /** The size of all pieces of the log up to there, including deleted ones. */
   logBytes: Count,
   pieces: Count,
+  /** So many further pieces have the order of use. Versions up to 0.6.0 only delete them. */
+  recencyPieces: Schema.optionalKey(Count),
   bytes: Count
 })
 export type ImageRecord = typeof ImageRecord.Type

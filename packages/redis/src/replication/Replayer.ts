@@ -8,7 +8,7 @@
 import type { Compacted, DistKv, ReadError } from "@distkv/core"
 import { Data, Effect } from "effect"
 import type { CallRunner, RunnerFailed } from "../execution/CallRunner.ts"
-import type { Applied, RunnerStats } from "../execution/Runner.ts"
+import type { Applied, RecordKind, RunnerStats } from "../execution/Runner.ts"
 import * as Layout from "./Layout.ts"
 import type { MaxMemory } from "./MaxMemory.ts"
 import { paceWrite } from "./paceWrite.ts"
@@ -99,13 +99,15 @@ export class Replayer {
     return true
   })
 
-  readonly #load = Effect.fnUntraced(function*(this: Replayer, { logBytes, pieces, upTo }: Layout.ImageRecord) {
+  readonly #load = Effect.fnUntraced(function*(this: Replayer, image: Layout.ImageRecord) {
+    const { logBytes, pieces, recencyPieces = 0, upTo } = image
     yield* this.#run("reset")
     this.#records = new Layout.RecordAssembler()
     yield* this.#apply([], Layout.imageKey)
     const keyOf = (i: number): string => Layout.imagePieceKey(upTo, i)
-    const { piece } = yield* this.#replay({ piece: 0, revision: 0, bytes: 0 }, keyOf, keyOf(pieces + 1))
-    if (piece < pieces || this.#records.isWithinRecord) return yield* Layout.missingKey(keyOf(piece + 1))
+    const end = yield* this.#replay({ piece: 0, revision: 0, bytes: 0 }, keyOf, keyOf(pieces + 1))
+    if (end.piece < pieces || this.#records.isWithinRecord) return yield* Layout.missingKey(keyOf(end.piece + 1))
+    if (recencyPieces > 0) yield* this.#replay(end, keyOf, keyOf(pieces + recencyPieces + 1), "recency")
     const revision = yield* this.#findRevision(upTo)
     if (upTo > 0 && revision === 0) return yield* Layout.missingKey(Layout.logKey(upTo))
     return yield* this.#replayLog({ piece: upTo, revision, bytes: logBytes })
@@ -122,7 +124,8 @@ export class Replayer {
 
   /** Applies the pieces after a position, up to the key `to`. */
   readonly #replay = Effect.fnUntraced(
-    function*(this: Replayer, { bytes, piece, revision }: Position, keyOf: (piece: number) => string, to: string) {
+    function*(this: Replayer, from: Position, keyOf: (piece: number) => string, to: string, kind?: RecordKind) {
+      let { bytes, piece, revision } = from
       for (let after = keyOf(piece);;) {
         const { entries, more } = yield* this.#kv.list({ from: Layout.prefix, after, to, ...stale })
         const records: Array<Uint8Array> = []
@@ -139,17 +142,17 @@ export class Replayer {
           bytes += Layout.measurePiece(entry.value)
           revision = entry.modRevision
         }
-        if (records.length > 0) yield* this.#apply(records, keyOf(piece))
+        if (records.length > 0) yield* this.#apply(records, keyOf(piece), kind)
         if (!more) return { piece, revision, bytes }
         after = entries.at(-1)!.key
       }
     }
   )
 
-  #apply(records: ReadonlyArray<Uint8Array>, lastKey: string): Effect.Effect<void, ReplayError> {
+  #apply(records: ReadonlyArray<Uint8Array>, lastKey: string, kind?: RecordKind): Effect.Effect<void, ReplayError> {
     const bytes = records.reduce((sum, { length }) => sum + length, 0)
     const apply = Effect.catchIf(
-      this.#run("apply", records),
+      this.#run("apply", records, kind),
       ({ isOutOfMemory }) => isOutOfMemory === true,
       () =>
         Effect.succeed<Applied>({

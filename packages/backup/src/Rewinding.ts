@@ -64,7 +64,9 @@ export const rewindChain = Effect.fnUntraced(function*(
   const tail = yield* withData(chain, yield* chain.readTail)
   const nowMs = yield* readMomentTime(yield* Clock.Clock, chain.bucket)
   const beginning = { nowMs, minRevision: aboveLostWrites(tail), chance: yield* drawChance }
-  const into = { ...beginning, clusterId: yield* drawClusterId, membership: header.membership, keepsLeases: true }
+  // The new log begins at the new revision. The next cluster would add an `origin` to that index, and so double it.
+  const { origin: _, ...membership } = header.membership
+  const into = { ...beginning, clusterId: yield* drawClusterId, membership, keepsLeases: true }
   const renewal = new SnapshotRenewal(into)
   const convert = (step: () => ReadonlyArray<Uint8Array>): Stream.Stream<Uint8Array, MalformedSnapshot> =>
     Stream.fromIterableEffect(Effect.try({ try: step, catch: (cause) => cause as MalformedSnapshot }))

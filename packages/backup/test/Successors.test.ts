@@ -82,6 +82,23 @@ describe("going back in time", () => {
     }
   )
 
+  it("skips the revisions of a few minutes, however high the cluster has begun", () => {
+    const world = new BucketWorld({ settings: { takeoverAfter: 8 * T }, expect: 1 })
+    world.replicas.run(3_600_000)
+    world.add()
+    world.replicas.awaitWhole()
+    writeFor(world, 3)
+    const at = wallClock(world)
+    const latest = write(world, "b")
+    const revisionsPerMinute = 6_000_000
+    assert.isAbove(latest, 10 * revisionsPerMinute)
+    world.stop()
+    world.rewind({ at })
+    world.add()
+    world.awaitServing()
+    assert.isBelow(write(world, "c"), latest + 3 * revisionsPerMinute)
+  })
+
   it("changes nothing for a moment that is not kept", () => {
     const world = backedUp({}, 1)
     const keys = world.bucket.keys()

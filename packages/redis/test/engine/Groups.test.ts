@@ -1,7 +1,7 @@
 /** What the comparison with Redis cannot show of consumer groups: level 2, memory, undo, images and time. */
 import { assert, it } from "vitest"
 import { MiB } from "../../src/protocol/Limits.ts"
-import { countingClock, readSlices, restore, simplify, TestEngine } from "./TestEngine.ts"
+import { countingClock, createRandom, readSlices, restore, simplify, TestEngine } from "./TestEngine.ts"
 
 const begin = (engine: TestEngine = new TestEngine()): TestEngine => {
   engine.callAll("XADD s 1 a b; XADD s 2 a b; XADD s 3 a b; XGROUP CREATE s g 0")
@@ -97,4 +97,22 @@ it("a waiting consumer is told when its stream expires", () => {
   assert.isUndefined(engine.call("XREADGROUP GROUP g ann BLOCK 0 STREAMS s >", 2))
   engine.engine.tick(engine.now + 1000)
   assert.deepEqual(engine.take(2).map(simplify), ["-UNBLOCKED the stream key no longer exists"])
+})
+
+it.for([false, true])("a group's lag is what it has left to read, and only XDEL can make it unknown: %s", (deletes) => {
+  const [engine, random] = [begin(), createRandom(7)]
+  const pick = (count: number): number => Math.floor(random() * count)
+  for (let id = 4; id < 1000; id++) {
+    const requests = [
+      ...Array.from({ length: 6 }, () => `XADD s MAXLEN 6 ${id} a b`),
+      `XREADGROUP GROUP g ann COUNT ${1 + pick(7)} NOACK STREAMS s >`,
+      `XTRIM s MINID ${Math.max(id - pick(9), 0)}`,
+      ...deletes ? [`XDEL s ${id - pick(4)}`] : []
+    ]
+    engine.call(requests[pick(requests.length)]!)
+    const [group] = engine.call("XINFO GROUPS s") as [Array<string | number | null>]
+    const [lag, lastId] = ["lag", "last-delivered-id"].map((name) => group[group.indexOf(name) + 1])
+    const { length: left } = engine.call(`XRANGE s (${lastId} +`) as Array<unknown>
+    assert.oneOf(lag, deletes && left > 0 ? [left, null] : [left])
+  }
 })

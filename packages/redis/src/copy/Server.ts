@@ -1,5 +1,7 @@
 /** One side of a copy: what it says of itself, and the reads that all types of keys share. */
 import type { Bytes, Request } from "../protocol/Bytes.ts"
+import type { RequestLimits } from "../protocol/Limits.ts"
+import { bytesPerArgument } from "../protocol/MemoryBudget.ts"
 import { type Reply, ReplyError } from "../protocol/Reply.ts"
 import { Client } from "./Client.ts"
 
@@ -49,6 +51,17 @@ export class Server extends Client {
   async readInfo(...section: Request): Promise<Info> {
     const text = await this.call<Bytes>("INFO", ...section)
     return new Map(Array.from(text.matchAll(/^(\w+):(.*)$/gm), ([, name, value]) => [name!, value!]))
+  }
+
+  /** The largest request that it takes. Hosted servers often forbid `CONFIG`, and then count as unlimited. */
+  async readLimits(): Promise<RequestLimits> {
+    const read = (name: string): Promise<number> =>
+      this.call<Array<Bytes>>("CONFIG", "GET", name).then(
+        ([, value]) => Number(value ?? Infinity),
+        (error: Error) => error instanceof ReplyError ? Infinity : Promise.reject(error)
+      )
+    const [argumentBytes, bytes] = await Promise.all([read("proto-max-bulk-len"), read("client-query-buffer-limit")])
+    return { argumentBytes, bytes, arguments: this.isDistkv ? bytes / bytesPerArgument : Infinity }
   }
 
   /** Its wall clock, in milliseconds. */

@@ -6,7 +6,7 @@ import type { Reply } from "../protocol/Reply.ts"
 import type { Sides } from "./Copy.ts"
 import { findField, type Group, idAfter, isSameGroup, readGroups, rebuildGroup, sizeOfGroups } from "./Groups.ts"
 import type { Server } from "./Server.ts"
-import { countBytes, haveSameItems, type ValueType } from "./ValueType.ts"
+import { type Amount, countBytes, findExcess, haveSameItems, listSizes, type ValueType } from "./ValueType.ts"
 
 type Entry = [id: Bytes, fields: Array<Bytes>]
 
@@ -81,14 +81,17 @@ class Placeholders {
 }
 
 export const stream: ValueType = {
-  measure: async (from, key) => {
+  measure: async (from, key, limits) => {
     const groups = await readGroups(from, key)
     const hasOwnerless = groups.some(({ pending }) => pending.some(({ deliveredAt }) => deliveredAt === undefined))
     const obstacle = hasOwnerless ? "XNACK has left pending entries without a consumer" : undefined
-    const amount = { items: 0, contentBytes: 0, groupBytes: sizeOfGroups(groups), obstacle }
+    const amount: Amount = { items: 0, contentBytes: 0, groupBytes: sizeOfGroups(groups), obstacle }
     for await (const page of readEntries(from, key)) {
       amount.items += page.length
-      for (const [, fields] of page) amount.contentBytes += countBytes(fields.filter((_, i) => i % 2 === 1))
+      for (const [, fields] of page) {
+        amount.contentBytes += countBytes(fields.filter((_, i) => i % 2 === 1))
+        amount.obstacle ??= findExcess(limits, key, listSizes(fields))
+      }
     }
     return amount
   },

@@ -4,7 +4,15 @@ import { parseDouble } from "../protocol/Numbers.ts"
 import type { Sides } from "./Copy.ts"
 import type { Server } from "./Server.ts"
 import { stream } from "./Streams.ts"
-import { type Amount, countBytes, haveSameItems, toBatches, type ValueType } from "./ValueType.ts"
+import {
+  type Amount,
+  countBytes,
+  findExcess,
+  haveSameItems,
+  listSizes,
+  toBatches,
+  type ValueType
+} from "./ValueType.ts"
 
 /** Redis caches a HyperLogLog's count in its header, so a mere `PFCOUNT` changes these bytes. */
 const withoutCachedCount = (value: Bytes | null): Bytes | null =>
@@ -12,7 +20,10 @@ const withoutCachedCount = (value: Bytes | null): Bytes | null =>
 
 /** A HyperLogLog is a string too, and has the same format on both sides. */
 const string: ValueType = {
-  measure: async (from, key) => ({ items: 0, contentBytes: await from.call<number>("STRLEN", key) }),
+  measure: async (from, key, limits) => {
+    const contentBytes = await from.call<number>("STRLEN", key)
+    return { items: 0, contentBytes, obstacle: findExcess(limits, key, [contentBytes]) }
+  },
   async *rebuild({ from }, key) {
     const value = await from.call<Bytes | null>("GET", key)
     if (value !== null) yield [["SET", key, value]]
@@ -36,11 +47,12 @@ async function* readList(server: Server, key: Bytes): AsyncGenerator<Array<Bytes
 }
 
 const list: ValueType = {
-  measure: async (from, key) => {
-    const amount = { items: 0, contentBytes: 0 }
+  measure: async (from, key, limits) => {
+    const amount: Amount = { items: 0, contentBytes: 0 }
     for await (const page of readList(from, key)) {
       amount.items += page.length
       amount.contentBytes += countBytes(page)
+      for (const { length } of page) amount.obstacle ??= findExcess(limits, key, [length])
     }
     return amount
   },
@@ -85,11 +97,14 @@ const hasSameMembers = async ({ from, to }: Sides, key: Bytes, type: Unordered):
 }
 
 const unordered = (type: Unordered): ValueType => ({
-  measure: async (from, key) => {
+  measure: async (from, key, limits) => {
     const amount: Amount = { items: 0, contentBytes: 0 }
     for await (const members of readMembers(from, key, type)) {
       amount.items += members.length
-      for (const member of members) amount.contentBytes += type.sizeOf(member)
+      for (const member of members) {
+        amount.contentBytes += type.sizeOf(member)
+        amount.obstacle ??= findExcess(limits, key, listSizes(member))
+      }
       amount.obstacle ??= await type.findObstacle?.(from, key, members)
     }
     return amount

@@ -88,6 +88,7 @@ export const checkKeys = async (
   const obstacles = new Findings()
   const report = skip ?? ((what: string): void => obstacles.add(what))
   const clockDifferenceMs = await measureClockDifference(copy)
+  const limits = await to.readLimits()
   let [bytes, hasTimes] = [0, false]
   const functions = Number(from.info.get("number_of_functions") ?? 0)
   if (functions > 0) report(`the loaded functions (${functions}): distkv has none; FUNCTION LIST shows them`)
@@ -95,7 +96,7 @@ export const checkKeys = async (
     const { deadline, type } = await from.readHead(key)
     if (type === "none") return
     const amount = isSupported(type)
-      ? await requireType(type).measure(from, key)
+      ? await requireType(type).measure(from, key, limits)
       : { items: 0, contentBytes: 0, obstacle: `it has the type ${type}` }
     if (amount.obstacle === undefined) {
       bytes += sizeOn(to, key, type, amount)

@@ -4,6 +4,9 @@ import { maxLuaBytes, maxNameBytes, maxReplyBytes, MiB, type RequestLimits, requ
 /** What a busy node takes without any keys. */
 export const baseBytes: number = 200 * MiB
 
+/** What a short argument takes on its way. */
+export const bytesPerArgument = 128
+
 /** All sizes are in bytes. */
 export interface MemoryBudget {
   /** The input and output of all clients of a replica. */
@@ -49,8 +52,7 @@ export const budgetFor = (containerBytes: number): MemoryBudget => {
   return {
     clientBytes: part(1 / 3, clientBytes),
     request: {
-      // A short argument takes about 128 bytes on its way.
-      arguments: part(1 / 8, request.bytes) / 128,
+      arguments: part(1 / 8, request.bytes) / bytesPerArgument,
       argumentBytes: part(1 / 12, request.argumentBytes),
       bytes: part(1 / 8, request.bytes)
     },

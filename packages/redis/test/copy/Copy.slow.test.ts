@@ -1,6 +1,7 @@
 import { assert, expect, it } from "vitest"
 import { copyKeys, type CopyOptions, type CopyProgress } from "../../src/copy/copyKeys.ts"
 import { MiB } from "../../src/protocol/Limits.ts"
+import { budgetFor } from "../../src/protocol/MemoryBudget.ts"
 import { ReplyError, status } from "../../src/protocol/Reply.ts"
 import type { EngineOptions } from "../../src/state/EngineOptions.ts"
 import { EngineServer } from "./EngineServer.ts"
@@ -197,4 +198,32 @@ it("reports a write that fails within its transaction", async () => {
   from.call("SET session v EX 3600")
   to.intercept = ([name]) => name === "EXEC" ? [new ReplyError("ERR not today"), 0] : undefined
   await expect(copy()).rejects.toThrow(/stopped at the key "session" .*not today/)
+})
+
+it("names each key with an element that the target would refuse, before it writes anything", async () => {
+  const budget = budgetFor(256 * MiB)
+  const { copy, from, to } = await start({ budget })
+  const largest = "v".repeat(budget.request.argumentBytes)
+  const refused = [
+    ["SET", "string", `${largest}v`],
+    ["RPUSH", "list", "small", `${largest}v`],
+    ["HSET", "hash", `${largest}v`, "small"],
+    ["SADD", "set", `${largest}v`],
+    ["ZADD", "zset", "1", `${largest}v`],
+    ["XADD", "large", "1", "a", largest, "b", largest],
+    ["XADD", "wide", "1", ...Array.from({ length: budget.request.arguments }, String)]
+  ]
+  for (const request of [...refused, ["SET", "fitting", largest]]) from.call(request)
+  await expect(copy()).rejects.toThrow(/"string" .* 2097153 bytes, and the target takes at most 2 MiB/)
+  assert.strictEqual(to.call("DBSIZE"), 0)
+  const skipped: Array<string> = []
+  assert.strictEqual(await copy({ onSkipped: (what) => skipped.push(what.split('"')[1]!) }), 1)
+  assert.sameMembers(skipped, refused.map(([, key]) => key))
+})
+
+it("copies to a target that forbids CONFIG", async () => {
+  const { copy, from, to } = await start()
+  from.call("SET a 1")
+  to.intercept = ([name]) => name === "CONFIG" ? new ReplyError("ERR unknown command") : undefined
+  assert.strictEqual(await copy(), 1)
 })

@@ -17,6 +17,7 @@ const longestSlowLog = 1024
 const listSettings = (server: ServerState): Record<string, string> => ({
   "appendfsync": "always",
   "appendonly": "yes",
+  "client-query-buffer-limit": String(server.budget.request.bytes),
   "cluster-enabled": "no",
   "databases": String(databaseCount),
   "latency-monitor-threshold": "0",

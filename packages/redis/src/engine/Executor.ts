@@ -10,6 +10,7 @@ import type { Room } from "../state/Capacity.ts"
 import type { Client } from "../state/Client.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
 import { Wait } from "../state/Command.ts"
+import { describeFlush } from "../state/describeFlush.ts"
 import type { ClusterFacts, EngineHost, EngineOptions, EngineStats, KeyLimit } from "../state/EngineOptions.ts"
 import { ServerState } from "../state/ServerState.ts"
 import { restoreClient, saveClient, takeStateChange } from "./ClientTransfer.ts"
@@ -251,6 +252,7 @@ class Executor implements Engine {
     }
     // A request that was queued has at most evicted keys.
     this.hasWritten = client.transaction === undefined && keyspace.changes.count > keyspace.expiredKeys - expiredKeys
+    if (keyspace.changes.flushes !== undefined) this.host.noteFlush?.(describeFlush(client, keyspace.changes.flushes))
     this.keepChanges()
     if (typeof output === "string") activity.counters.outputBytes += output.length
     const deliveries = subscriptions.takeDeliveries()

@@ -77,6 +77,8 @@ export interface Batch extends Answers {
   readonly early: Answers | undefined
   /** The replies to which the effects and the packets only refer. See `sendHolds`. */
   readonly holds: Answers["packets"]
+  /** The flushes among the effects, as the log describes them. */
+  readonly flushes: ReadonlyArray<string>
   /** The time until there is work without further input; 0 if there is some now. */
   readonly idleMs: number
   readonly isAskedToResign: boolean
@@ -90,6 +92,7 @@ const batchOutputBytes = 4 * MiB
 
 export class Runner {
   readonly #options: RunnerOptions
+  readonly #flushes: Array<string> = []
   #engine!: Engine
   #clients!: Clients
   #inbox!: Inbox
@@ -108,6 +111,7 @@ export class Runner {
       reply: (id, bytes, writer, isIndependent) => clients.reply(id, bytes, writer, isIndependent),
       push: (id, bytes, isOfChange) => clients.push(id, bytes, isOfChange),
       close: (id) => clients.close(id),
+      noteFlush: (description) => void this.#flushes.push(description),
       log: this.#options.log
     }
     this.#engine = createEngine({ ...this.#options, host })
@@ -164,6 +168,7 @@ export class Runner {
       effects: engine.takeEffects(),
       early: early === undefined || early.size === 0 ? undefined : this.#encode(early, early.keys()),
       holds: holds.size === 0 ? [] : this.#encode(holds, []).packets,
+      flushes: this.#flushes.splice(0),
       idleMs: clients.hasReady ? 0 : Math.max(0, engine.nextTickAt() - readTime()),
       isAskedToResign: this.#inbox.isAskedToResign,
       stats: this.#readStats()

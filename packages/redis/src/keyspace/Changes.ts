@@ -5,11 +5,17 @@ import { sizeOfEffect } from "./Memory.ts"
 /** A key that was written, or without one, a database that was swapped. */
 export type Write = readonly [database: number, key?: Bytes]
 
+export interface Flush {
+  readonly database: number
+  readonly keys: number
+}
+
 /** A summary of what the running command, transaction or script has changed. */
 export class Changes {
   /** The length of the pending effects before it. */
   readonly pendingBefore: number
   readonly writes: Array<Write> = []
+  flushes: Array<Flush> | undefined
   count = 0
   /** Those that load or unload a script. */
   scriptCount = 0
@@ -20,6 +26,11 @@ export class Changes {
 
   constructor(pendingBefore: number) {
     this.pendingBefore = pendingBefore
+  }
+
+  addFlush(database: number, keys: number): void {
+    this.flushes ??= []
+    this.flushes.push({ database, keys })
   }
 
   /** `growth` is the memory that the effect has added. */

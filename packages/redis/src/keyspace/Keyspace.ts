@@ -104,12 +104,13 @@ export class Keyspace {
   change(db: Database, effect: Effect): void {
     this.limitLookUps(writtenKey(effect))
     this.uncommitted.noteChange(effect)
-    const before = db.table.usage.bytes
+    const { entries, usage: { bytes: before } } = db.table
     this.usedAt = this.now
     this.apply(db, effect, this.undoLog)
     if (this.changes.count === 0) this.changes = new Changes(this.pending.length)
     const { changes } = this
     changes.add(db.index, effect, db.table.usage.bytes - before)
+    if (effect[0] === "flush") changes.addFlush(db.index, entries.size)
     if (changes.addedBytes > this.limits.changeBytes) {
       throw new LimitExceeded(`The command changes too much data (over ${this.limits.changeBytes} bytes)`)
     }

@@ -40,6 +40,10 @@ const measureBytes = 256 * 1024
  */
 const awaitNextRequests: Effect.Effect<void> = Effect.replicateEffect(Effect.yieldNow, 4, { discard: true })
 
+/** A record counts only with its last piece, so the revision before that still has the keys. */
+const logFlush = (description: string, { revision }: Position): Effect.Effect<void> =>
+  Effect.logWarning(`${description} at revision ${revision}. Revision ${revision - 1} is the last one that has them`)
+
 const countVoters = ({ members }: Status): number => members.filter(({ standing }) => standing === "voter").length
 
 export class Owner {
@@ -160,6 +164,7 @@ export class Owner {
           const { effects, holds } = batch
           const record = holds.length === 0 ? effects : yield* sendHolds(this.#parts, this.#replicas, batch, effects)
           position = yield* this.#append(position, record)
+          for (const flush of batch.flushes) yield* logFlush(flush, position)
         }
         replayer.position = position
         replayer.stats = batch.stats

@@ -28,6 +28,8 @@ export interface EngineHost {
   push(client: number, bytes: Bytes, isOfChange: boolean): void
   /** `QUIT` or `CLIENT KILL` has disconnected the client. Its socket is to be closed after its earlier output. */
   close(client: number): void
+  /** Tells that a request has emptied databases. */
+  noteFlush?(description: string): void
   /** Reports `redis.log`, an unknown command (once for each name), memory above 80 %, and defects. */
   log(level: "debug" | "info" | "warning" | "error", message: string): void
 }

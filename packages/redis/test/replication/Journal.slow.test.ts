@@ -126,3 +126,20 @@ it("nothing is stored before the first client, which may be a learner's", () => 
   assert.deepInclude(cluster.find("n1")!.readStatus(), { owner: null, problem: null })
   assert.deepStrictEqual(cluster.ask("n3", "INCR a"), [1])
 })
+
+it.for(
+  [
+    ["FLUSHALL", ["FLUSHALL ASYNC"], "13 keys from databases 0, 1", 0],
+    ["EXEC", ["MULTI", "FLUSHDB", `SET large ${"v".repeat(1000)}`, "DEL large", "EXEC"], "1 key from database 1", 12],
+    ["EVAL", ["EVAL redis.call('flushall') 0"], "13 keys from databases 0, 1", 0]
+  ] as const
+)("a flush by %s is logged with its client and the revision to restore (I219)", ([name, requests, what, left]) => {
+  const cluster = fill()
+  const client = cluster.connect("n1")
+  cluster.ask(client, "CLIENT SETNAME ann", "SELECT 1", "FLUSHDB", "SET a 1")
+  cluster.ask(client, ...requests)
+  assert.lengthOf(cluster.logged, 1)
+  assert.include(cluster.logged[0], `("ann") has flushed ${what} with ${name} at revision`)
+  const revision = Number(/Revision (\d+) is the last/.exec(cluster.logged[0]!)![1])
+  assert.deepStrictEqual([revision, revision + 1].map((one) => loadJournal(listJournal(cluster, one))), [13, left])
+})

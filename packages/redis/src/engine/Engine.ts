@@ -12,7 +12,7 @@ import type { RunChange, RunTable } from "../keyspace/RunTable.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import type { Room } from "../state/Capacity.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
-import type { ClusterFacts, EngineStats, KeyLimit } from "../state/EngineOptions.ts"
+import type { ClusterFacts, EngineStats, KeyLimit, KeyTotals } from "../state/EngineOptions.ts"
 
 /** The keys and scripts as they were at `startImage`, whatever has been executed or applied since. */
 export interface Image {
@@ -89,6 +89,7 @@ export interface Engine {
 
   /** `usedMemory` of `stats`. */
   readonly keyBytes: number
+  readonly totals: KeyTotals
   stats(): EngineStats
   /** Reports to whoever is on call. It changes nothing. */
   inspect(request: InspectionRequest): Inspection

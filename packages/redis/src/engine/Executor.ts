@@ -11,7 +11,14 @@ import type { Client } from "../state/Client.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
 import { Wait } from "../state/Command.ts"
 import { describeFlush } from "../state/describeFlush.ts"
-import type { ClusterFacts, EngineHost, EngineOptions, EngineStats, KeyLimit } from "../state/EngineOptions.ts"
+import type {
+  ClusterFacts,
+  EngineHost,
+  EngineOptions,
+  EngineStats,
+  KeyLimit,
+  KeyTotals
+} from "../state/EngineOptions.ts"
 import { ServerState } from "../state/ServerState.ts"
 import { restoreClient, saveClient, takeStateChange } from "./ClientTransfer.ts"
 import { dispatch } from "./Dispatch.ts"
@@ -59,6 +66,10 @@ class Executor implements Engine {
 
   get keyBytes(): number {
     return this.server.keyspace.measure("bytes")
+  }
+
+  get totals(): KeyTotals {
+    return { keys: this.server.keyspace.size, bytes: this.server.keyspace.measure("imageBytes") }
   }
 
   get runs(): RunTable {

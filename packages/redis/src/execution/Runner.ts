@@ -10,7 +10,7 @@ import type { Inspection, InspectionRequest } from "../inspection/Inspector.ts"
 import { InvalidEffects } from "../keyspace/EffectCodec.ts"
 import { MiB } from "../protocol/Limits.ts"
 import { ampleRoom, type Capacity, type Room } from "../state/Capacity.ts"
-import type { EngineHost, EngineOptions, EngineStats, KeyLimit } from "../state/EngineOptions.ts"
+import type { EngineHost, EngineOptions, EngineStats, KeyLimit, KeyTotals } from "../state/EngineOptions.ts"
 import { Clients } from "./Clients.ts"
 import { Inbox, type Input } from "./Inbox.ts"
 import type { Outputs } from "./Outbox.ts"
@@ -53,7 +53,8 @@ export type RecordKind = "effects" | "recency"
 
 /** After the last two, the runner needs a `reset`. */
 export type Applied =
-  | { readonly _tag: "Applied"; readonly stats: RunnerStats }
+  /** It has the totals after each record. */
+  | { readonly _tag: "Applied"; readonly stats: RunnerStats; readonly totals: ReadonlyArray<KeyTotals> }
   | { readonly _tag: "Damaged"; readonly flaw: string }
   | { readonly _tag: "OutOfMemory"; readonly keyBytes: number; readonly reason: string }
 
@@ -131,13 +132,15 @@ export class Runner {
   /** Applies records of the journal. */
   apply(records: ReadonlyArray<Uint8Array>, kind: RecordKind = "effects"): Applied {
     try {
+      const totals: Array<KeyTotals> = []
       for (const record of records) {
         if (kind === "effects") this.#engine.apply(record)
         else this.#engine.applyRecency(record)
+        totals.push(this.#engine.totals)
         const { holdsKeys, reason } = this.#findRoom()
         if (!holdsKeys) return { _tag: "OutOfMemory", keyBytes: this.#engine.keyBytes, reason }
       }
-      return { _tag: "Applied", stats: this.#readStats() }
+      return { _tag: "Applied", stats: this.#readStats(), totals }
     } catch (error) {
       if (error instanceof InvalidEffects) return { _tag: "Damaged", flaw: error.message }
       throw error

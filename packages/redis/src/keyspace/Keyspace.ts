@@ -89,6 +89,10 @@ export class Keyspace {
     this.limits = limits
   }
 
+  get size(): number {
+    return this.databases.reduce((sum, db) => sum + db.table.entries.size, 0)
+  }
+
   /** One of the sums of `Usage`, for all keys and scripts. */
   measure(sum: Exclude<keyof Usage, "count">): number {
     let bytes = this.scriptBytes

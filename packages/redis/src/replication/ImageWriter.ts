@@ -7,7 +7,7 @@
 import { Guard } from "@distkv/core"
 import { Deferred, Effect, Latch } from "effect"
 import type { RunnerFailed } from "../execution/CallRunner.ts"
-import type { RecordKind } from "../execution/Runner.ts"
+import type { RecordKind, RunnerStats } from "../execution/Runner.ts"
 import { release } from "../protocol/LargeBuffers.ts"
 import type { CommitError, Fence } from "./Fence.ts"
 import { imageKey, imagePieceKey, type ImageRecord, logKey, measurePiece, noImage, splitRecord } from "./Layout.ts"
@@ -40,6 +40,8 @@ export class ImageWriter {
   readonly #parts: Parts
   readonly #fence: Fence
   #image: ImageRecord
+  /** Those after the last batch. */
+  #totals = { piece: 0, keys: 0, bytes: 0 }
   /** Set while the writer is idle. */
   #start: Deferred.Deferred<Position> | null = null
   /** The most that the keys would have taken in an image, since the last one. */
@@ -56,7 +58,11 @@ export class ImageWriter {
   }
 
   /** The runner's key space must be that of the log up to `position`. */
-  startIfDue(position: Position, nextImageBytes: number): Effect.Effect<unknown, RunnerFailed> {
+  startIfDue(
+    position: Position,
+    { imageBytes: nextImageBytes, keys }: RunnerStats
+  ): Effect.Effect<unknown, RunnerFailed> {
+    this.#totals = { piece: position.piece, keys, bytes: nextImageBytes }
     const start = this.#start
     this.#peakBytes = Math.max(this.#peakBytes, nextImageBytes)
     if (start === null || !this.#isDue(position, nextImageBytes)) return Effect.void
@@ -105,7 +111,7 @@ export class ImageWriter {
       const written = { upTo, logBytes, pieces: 0, bytes: 0 }
       const pieces = yield* this.#writeSlices(written, "effects")
       const recencyPieces = yield* this.#writeSlices(written, "recency")
-      const image: ImageRecord = { ...noImage, ...written, pieces, recencyPieces }
+      const image: ImageRecord = { ...noImage, ...written, pieces, recencyPieces, totals: this.#totals }
       yield* this.#fence.set(imageKey, JSON.stringify(image))
       this.#image = image
     },

@@ -82,7 +82,9 @@ const ImageRecord = Schema.Struct({
   pieces: Count,
   /** So many further pieces have the order of use. Versions up to 0.6.0 only delete them. */
   recencyPieces: Schema.optionalKey(Count),
-  bytes: Count
+  bytes: Count,
+  /** The owner's `KeyTotals` after that piece of the log. A version that counts otherwise needs another field. */
+  totals: Schema.optionalKey(Schema.Struct({ piece: Count, keys: Schema.Int, bytes: Schema.Number }))
 })
 export type ImageRecord = typeof ImageRecord.Type
 

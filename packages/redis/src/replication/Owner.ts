@@ -178,7 +178,7 @@ export class Owner {
         if (batch.effects !== undefined || hasRead || isCheckDue) gathering.updateRoster(this.#confirmedAt = ranAt)
 
         if (batch.isAskedToResign) return
-        yield* images.startIfDue(position, batch.stats.imageBytes)
+        yield* images.startIfDue(position, batch.stats)
         if (effectBytes > 0) yield* images.keepBehind(position)
         if (batch.stats.bytesPerMs < Infinity) yield* paceWrite(effectBytes, batch.stats)
         if (batch.idleMs === 0) continue

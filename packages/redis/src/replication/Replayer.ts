@@ -9,9 +9,11 @@ import type { Compacted, DistKv, ReadError } from "@distkv/core"
 import { Data, Effect } from "effect"
 import type { CallRunner, RunnerFailed } from "../execution/CallRunner.ts"
 import type { Applied, RecordKind, RunnerStats } from "../execution/Runner.ts"
+import type { KeyTotals } from "../state/EngineOptions.ts"
 import * as Layout from "./Layout.ts"
 import type { MaxMemory } from "./MaxMemory.ts"
 import { paceWrite } from "./paceWrite.ts"
+import { TotalsCheck } from "./TotalsCheck.ts"
 
 /** A place in the log. */
 export interface Position {
@@ -38,6 +40,7 @@ export class Replayer {
   readonly #kv: Pick<DistKv["Service"], "getMany" | "list">
   readonly #run: CallRunner
   readonly #maxMemory: MaxMemory
+  readonly #totals = new TotalsCheck()
   #records = new Layout.RecordAssembler()
 
   constructor(kv: Pick<DistKv["Service"], "getMany" | "list">, run: CallRunner, maxMemory: MaxMemory) {
@@ -48,6 +51,23 @@ export class Replayer {
 
   /** Reads the journal to its end. Only one fiber may do so at a time. */
   readonly catchUp: Effect.Effect<void, ReplayError> = Effect.gen({ self: this }, function*() {
+    yield* this.#readToEnd
+    const image = yield* this.readImage()
+    const difference = this.#totals.isDue(image) ? this.#totals.findDifference(image) : undefined
+    if (difference === undefined) return
+    yield* Effect.logError(
+      `this node's Redis keys differ from the owner's, so it loads them again: it had ${difference}`
+    )
+    this.position = null
+    yield* this.#readToEnd
+    const lasting = this.#totals.findDifference(image)
+    if (lasting === undefined) return
+    yield* Effect.logError(
+      `the stored Redis keys differ from the owner's too, so restart the owner: they are ${lasting}`
+    )
+  })
+
+  readonly #readToEnd: Effect.Effect<void, ReplayError> = Effect.gen({ self: this }, function*() {
     const { position } = this
     if (position !== null && (yield* this.#follow(position))) return
     this.isLoading = true
@@ -103,6 +123,7 @@ export class Replayer {
     const { logBytes, pieces, recencyPieces = 0, upTo } = image
     yield* this.#run("reset")
     this.#records = new Layout.RecordAssembler()
+    this.#totals.clear()
     yield* this.#apply([], Layout.imageKey)
     const keyOf = (i: number): string => Layout.imagePieceKey(upTo, i)
     const end = yield* this.#replay({ piece: 0, revision: 0, bytes: 0 }, keyOf, keyOf(pieces + 1))
@@ -110,6 +131,7 @@ export class Replayer {
     if (recencyPieces > 0) yield* this.#replay(end, keyOf, keyOf(pieces + recencyPieces + 1), "recency")
     const revision = yield* this.#findRevision(upTo)
     if (upTo > 0 && revision === 0) return yield* Layout.missingKey(Layout.logKey(upTo))
+    this.#totals.add(upTo, { keys: this.stats!.keys, bytes: this.stats!.imageBytes })
     return yield* this.#replayLog({ piece: upTo, revision, bytes: logBytes })
   })
 
@@ -128,7 +150,7 @@ export class Replayer {
       let { bytes, piece, revision } = from
       for (let after = keyOf(piece);;) {
         const { entries, more } = yield* this.#kv.list({ from: Layout.prefix, after, to, ...stale })
-        const records: Array<Uint8Array> = []
+        const records = new Map<number, Uint8Array>()
         for (const entry of entries) {
           if (entry.key === Layout.ownerKey) continue
           if (entry.key !== keyOf(++piece)) {
@@ -138,18 +160,24 @@ export class Replayer {
           }
           const record = this.#records.add(entry)
           if (record instanceof Layout.JournalDamaged) return yield* record
-          if (record !== undefined) records.push(record)
+          if (record !== undefined) records.set(piece, record)
           bytes += Layout.measurePiece(entry.value)
           revision = entry.modRevision
         }
-        if (records.length > 0) yield* this.#apply(records, keyOf(piece), kind)
+        const totals = records.size > 0 ? yield* this.#apply([...records.values()], keyOf(piece), kind) : []
+        const logPieces = keyOf === Layout.logKey ? [...records.keys()] : []
+        for (const [i, last] of logPieces.entries()) this.#totals.add(last, totals[i]!)
         if (!more) return { piece, revision, bytes }
         after = entries.at(-1)!.key
       }
     }
   )
 
-  #apply(records: ReadonlyArray<Uint8Array>, lastKey: string, kind?: RecordKind): Effect.Effect<void, ReplayError> {
+  #apply(
+    records: ReadonlyArray<Uint8Array>,
+    lastKey: string,
+    kind?: RecordKind
+  ): Effect.Effect<ReadonlyArray<KeyTotals>, ReplayError> {
     const bytes = records.reduce((sum, { length }) => sum + length, 0)
     const apply = Effect.catchIf(
       this.#run("apply", records, kind),
@@ -161,8 +189,8 @@ export class Replayer {
           reason: "the heap is full"
         })
     )
-    return Effect.flatMap(apply, (result): Effect.Effect<void, ReplayError> => {
-      if (result._tag === "Applied") return paceWrite(bytes, this.stats = result.stats)
+    return Effect.flatMap(apply, (result): Effect.Effect<ReadonlyArray<KeyTotals>, ReplayError> => {
+      if (result._tag === "Applied") return Effect.as(paceWrite(bytes, this.stats = result.stats), result.totals)
       if (result._tag === "Damaged") {
         return Layout.unreadable(`a record up to the store's key ${lastKey} (${result.flaw})`)
       }

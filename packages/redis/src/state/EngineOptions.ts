@@ -69,6 +69,12 @@ export interface EngineOptions {
   readonly random?: () => number
 }
 
+/** All replicas have the same totals after the same effects. `bytes` is the `imageBytes` of `Usage`. */
+export interface KeyTotals {
+  readonly keys: number
+  readonly bytes: number
+}
+
 export interface EngineStats {
   readonly keys: number
   /** The sums of `Usage`. */

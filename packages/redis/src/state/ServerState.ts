@@ -125,7 +125,7 @@ export class ServerState {
     const { activity } = this
     activity.peakBytes = Math.max(activity.peakBytes, this.memory.used)
     return {
-      keys: this.keyspace.databases.reduce((sum, db) => sum + db.table.entries.size, 0),
+      keys: this.keyspace.size,
       usedMemory: this.keyspace.measure("bytes"),
       unpackedMemory: this.keyspace.measure("unpackedBytes"),
       imageBytes: this.keyspace.measure("imageBytes"),

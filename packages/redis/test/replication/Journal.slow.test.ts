@@ -3,8 +3,9 @@ import { atLevel } from "@distkv/simulator/internal"
 import type { Effect } from "effect"
 import { assert, describe, it } from "vitest"
 import { imageKey, logKey, ownerKey, prefix } from "../../src/replication/Layout.ts"
+import { TestEngine } from "../engine/TestEngine.ts"
 import { loadJournal } from "../fuzz/Journal.ts"
-import { RedisCluster } from "../simulation/RedisCluster.ts"
+import { beginCluster, RedisCluster } from "../simulation/RedisCluster.ts"
 
 const listJournal = (cluster: RedisCluster, atRevision?: number): ReadonlyArray<Entry> =>
   cluster.store("n1", (kv) => kv.list({ prefix, atRevision })).entries
@@ -142,4 +143,34 @@ it.for(
   assert.include(cluster.logged[0], `("ann") has flushed ${what} with ${name} at revision`)
   const revision = Number(/Revision (\d+) is the last/.exec(cluster.logged[0]!)![1])
   assert.deepStrictEqual([revision, revision + 1].map((one) => loadJournal(listJournal(cluster, one))), [13, left])
+})
+
+it.for(["SET stray 1", "SET a longer"])(
+  "a voter that differs by %s says so at an image, and loads again (I220)",
+  (change) => {
+    const { cluster, other, owner, sim } = beginCluster()
+    cluster.ask(owner, "SET a 1")
+    sim.run(1000)
+    const stray = new TestEngine()
+    stray.call(change)
+    cluster.runners.get(other)!.apply([stray.engine.takeEffects()!])
+    const loads = cluster.calls.reset!
+    for (let i = 0; i < 40; i++) cluster.ask(owner, `SET k${i} ${"v".repeat(250)}`)
+    sim.run(3000)
+    assert.deepStrictEqual([cluster.logged.length, cluster.calls.reset], [1, loads + 1])
+    assert.include(cluster.logged[0], "differ from the owner's, so it loads them again")
+    cluster.store(owner, (kv) => kv.transferLeadership(other))
+    assert.deepStrictEqual(cluster.ask(cluster.awaitOwner(), "MGET a stray"), [["1", null]])
+  }
+)
+
+it("a difference that loading does not mend is blamed on the owner, and loads only once", () => {
+  const cluster = fill()
+  const stored = listJournal(cluster).find(({ key }) => key === imageKey)!
+  const image = JSON.parse(new TextDecoder().decode(stored.value))
+  cluster.store("n1", (kv) => kv.set(imageKey, JSON.stringify({ ...image, totals: { ...image.totals, keys: 99 } })))
+  restart(cluster)
+  assert.deepStrictEqual(cluster.ask("n1", "DBSIZE"), [12])
+  assert.lengthOf(cluster.logged, 2)
+  assert.include(cluster.logged[1], "restart the owner")
 })

@@ -130,6 +130,7 @@ export class RedisCluster {
   readonly logged: Array<string> = []
   /** Those of each node, as of its last start. */
   readonly channels = new Map<string, Channels>()
+  readonly runners = new Map<string, Runner>()
   readonly watches = new Map<string, ChannelWatch>()
   readonly options: RedisClusterOptions
   readonly #replicas = new Map<string, { readonly replica: RedisReplica; readonly host: Host }>()
@@ -287,6 +288,7 @@ export class RedisCluster {
         if (level === "error") this.sim.world.violate("a defect", message)
       }
     })
+    this.runners.set(id, runner)
     return (name, ...args) =>
       Effect.suspend(() => {
         if (name === "reset") this.deadRunners.delete(id)

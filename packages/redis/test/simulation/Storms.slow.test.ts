@@ -128,6 +128,7 @@ const assertOutcome = (cluster: RedisCluster, workload: Workload): void => {
   for (const id of sim.ids) sim.crash(id)
   sim.converge()
   workload.check(cluster.awaitOwner())
+  assert.deepStrictEqual(cluster.logged.filter((line) => line.includes("differ from the owner")), [], "I220")
   assert.isAbove(cluster.calls.startImage ?? 0, 0)
   assert.isAbove(workload.counts.messages, 0)
   assert.isAbove(cluster.calls.runReads ?? 0, 0)

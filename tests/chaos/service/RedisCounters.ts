@@ -36,6 +36,12 @@ const select: Increment = async (client, key, n) => {
   await client.check([["get", key], stored(1000 * (n - 1))], [["incrby", key, 1000], 1000 * n])
 }
 
+/** The replica holds such a large reply, and the journal only refers to it. */
+const large: Increment = (client, key, n) => {
+  const text = String(n).padEnd(10_000, ".")
+  return client.check([["echo", text], text], [["incr", key], n])
+}
+
 const multi: Increment = (client, key, n) =>
   client.check(
     [["multi"], "OK"],
@@ -63,4 +69,12 @@ const script: Increment = async (client, key, n) => {
   await client.check([n % 4 === 0 ? ["eval", lua, 1, key] : ["evalsha", sha, 1, key], [stored(n - 1) ?? "none", n]])
 }
 
-export const increments: Readonly<Record<string, Increment>> = { incr, pipeline, select, multi, slowMulti, script }
+export const increments: Readonly<Record<string, Increment>> = {
+  incr,
+  pipeline,
+  select,
+  large,
+  multi,
+  slowMulti,
+  script
+}

@@ -1,7 +1,8 @@
-/** A publisher and a subscriber on each replica. A subscriber that stays connected gets each message once, in order. */
+/** A publisher and a subscriber on each replica. Messages arrive in order and once, and only a crash may lose some. */
 import { until, Violation } from "@distkv/harness"
 import { Redis } from "ioredis"
 import { setTimeout as sleep } from "node:timers/promises"
+import { type Figure, info } from "../run/Report.ts"
 import { StrictClient } from "./RedisClient.ts"
 import { stallMs } from "./Replicas.ts"
 
@@ -12,16 +13,29 @@ interface Pair {
   readonly heard: Map<string, number>
 }
 
+type Fate = "closed" | "kept" | "either"
+
+const isClosed = ({ subscriber }: Pair): boolean => subscriber.status === "end"
+
 export class Messages {
-  received = 0
+  readonly #counts = { received: 0, lost: 0, kept: 0 }
   readonly #pairs: Array<Pair> = []
   readonly #problems: Array<string> = []
   readonly #urls: ReadonlyArray<string>
   #starts = 0
-  #isCrashExpected = false
+  /** Set during a crash. */
+  #fate: Fate | null = null
 
   constructor(urls: ReadonlyArray<string>) {
     this.#urls = urls
+  }
+
+  get figures(): ReadonlyArray<Figure> {
+    return [
+      info("messages, in order and without a repetition", this.#counts.received, ""),
+      info("subscribers that stayed through a crash", this.#counts.kept, ""),
+      info("messages that those have missed", this.#counts.lost, "")
+    ]
   }
 
   /** Call it after each start of a replica. */
@@ -32,13 +46,15 @@ export class Messages {
     const heard = new Map<string, number>()
     this.#pairs[replica] = { publisher, subscriber, heard }
     subscriber.on("error", () => {}).on("close", () => {
-      if (!publisher.mayEnd && !this.#isCrashExpected) this.#fail(`${name} has closed its subscriber`)
+      if (!publisher.mayEnd && (this.#fate ?? "kept") === "kept") this.#fail(`${name} has closed its subscriber`)
     }).on("message", (_, message) => {
       const [from, n] = JSON.parse(message) as [string, number]
       const last = heard.get(from) ?? n - 1
-      if (n !== last + 1) this.#fail(`${name} has got message ${n} of ${from} after ${last}`)
+      const mayLose = this.#fate === "kept" || this.#fate === "either"
+      if (mayLose ? n <= last : n !== last + 1) this.#fail(`${name} has got message ${n} of ${from} after ${last}`)
       heard.set(from, n)
-      this.received++
+      this.#counts.received++
+      this.#counts.lost += n - last - 1
     })
     await subscriber.subscribe("news")
     const publish = async (): Promise<void> => {
@@ -56,18 +72,23 @@ export class Messages {
     subscriber.disconnect()
   }
 
-  /** The others must close their subscribers, since nothing else tells them of a gap. Their publishers stay. */
-  async throughCrash(owner: number, crash: () => Promise<void>): Promise<void> {
-    this.#isCrashExpected = true
+  /** `fate` is what must become of the others' subscribers. Those that stay may miss messages. All publishers stay. */
+  async throughCrash(owner: number, fate: Fate, crash: () => Promise<void>): Promise<void> {
+    this.#fate = fate
     this.disconnect(owner)
     await crash()
-    await this.#await("the subscribers are closed", ({ subscriber }) => subscriber.status === "end")
+    if (fate === "closed") await this.#await("the subscribers are closed", isClosed)
     const others = [...this.#urls.keys()].filter((i) => i !== owner)
-    const aims = new Map(others.map((i) => this.#pairs[i]!).map((pair) => [pair, pair.publisher.answered + 2]))
+    const aims = new Map(others.map((i) => this.#pairs[i]!).map((pair) => [pair, pair.publisher.answered + 3]))
     await this.#await("the publishers get replies", (pair) => pair.publisher.answered >= (aims.get(pair) ?? 0))
-    this.#isCrashExpected = false
-    for (const i of others) this.disconnect(i)
-    await Promise.all(others.map((i) => this.connect(i)))
+    const hasHeardAll = ({ heard }: Pair): boolean =>
+      [...aims].every(([from, n]) => (heard.get(from.publisher.name) ?? 0) >= n)
+    await this.#await("messages arrive again", (pair) => isClosed(pair) || hasHeardAll(pair))
+    this.#fate = null
+    const closed = others.filter((i) => isClosed(this.#pairs[i]!))
+    this.#counts.kept += others.length - closed.length
+    for (const i of closed) this.disconnect(i)
+    await Promise.all(closed.map((i) => this.connect(i)))
   }
 
   /** Waits until each subscriber has got a new message of each publisher. */

@@ -1,4 +1,4 @@
-/** Redis' clients through an upgrade from the real 0.5.0, a rollback, a second upgrade and its finish. */
+/** Redis' clients through an upgrade from a real release, a rollback, a second upgrade and its finish. */
 import { checkOut, readOutput, until } from "@distkv/harness"
 import { writeFileSync } from "node:fs"
 import { join, resolve } from "node:path"
@@ -12,20 +12,19 @@ import { Messages } from "./RedisMessages.ts"
 import { scaleToZero, Service, source } from "./RedisScenarios.ts"
 import { installService, stallMs } from "./Replicas.ts"
 
-const oldRelease = "0.5.0"
-
-type Version = typeof oldRelease | "current"
+type Release = "0.5.0" | "0.6.0"
+type Version = Release | "current"
 
 const kills = 3
 
 /** The replicas run in the project of the old release, and import the new one from its own `project`. */
-const makeSources = (project: string): Readonly<Record<Version, string>> => {
+const makeCurrentSource = (project: string): string => {
   const register = join(project, "register.mjs")
   writeFileSync(register, 'import "distkv/register"\n')
-  return { [oldRelease]: source, current: edit(source, "distkv/register", pathToFileURL(register).href) }
+  return edit(source, "distkv/register", pathToFileURL(register).href)
 }
 
-const installOldRelease = (project: string, tarball: string | undefined): string => {
+const installOldRelease = (project: string, oldRelease: Release, tarball: string | undefined): string => {
   const old = `${project}-${oldRelease}`
   installService(old, resolve(tarball ?? packCheckout(`${old}-packed`, checkOut(oldRelease).root)))
   return old
@@ -37,17 +36,19 @@ class Upgrade {
   readonly #messages: Messages
   /** The project with the version under test. */
   readonly #project: string
-  readonly #sources: Readonly<Record<Version, string>>
+  readonly #oldRelease: Release
+  readonly #currentSource: string
   readonly #versions: Array<Version>
   readonly #counts = { restarts: 0, ofOwners: 0, mixedHandOvers: 0, inFlight: 0 }
 
-  constructor(service: Service, project: string) {
+  constructor(service: Service, project: string, oldRelease: Release) {
     this.#service = service
     this.#project = project
     this.#load = new Load(service.urls)
     this.#messages = new Messages(service.urls)
     this.#versions = service.replicas.map(() => oldRelease)
-    this.#sources = makeSources(project)
+    this.#oldRelease = oldRelease
+    this.#currentSource = makeCurrentSource(project)
   }
 
   play(): Promise<ReadonlyArray<Figure>> {
@@ -58,8 +59,8 @@ class Upgrade {
     await Promise.all(this.#versions.map((_, i) => this.#messages.connect(i)))
     await this.#awaitProgress()
     await this.#moveAllTo("current")
-    await this.#awaitWayBack(oldRelease)
-    await this.#moveAllTo(oldRelease)
+    await this.#awaitWayBack(this.#oldRelease)
+    await this.#moveAllTo(this.#oldRelease)
     await this.#moveAllTo("current")
     await this.#finish()
     for (let i = 0; i < kills; i++) await this.#killOwner()
@@ -74,7 +75,13 @@ class Upgrade {
       await this.#underJobs(() => this.#restart(i, version), i)
       const next = order[step + 1]
       if (next === undefined) return
-      for (const owner of [i, next]) await this.#underJobs(() => this.#makeOwner(owner))
+      for (const owner of [i, next]) {
+        await this.#underJobs(() => this.#makeOwner(owner))
+        // Version 0.5.0 stores no replies, so a kill would close connections.
+        if (this.#oldRelease === "0.5.0") continue
+        await this.#killOwner()
+        await this.#underJobs(() => this.#makeOwner(owner))
+      }
     }
   }
 
@@ -95,11 +102,16 @@ class Upgrade {
 
   async #killOwner(): Promise<void> {
     const owner = await this.#service.findOwner()
+    const isMixed = this.#versions.includes(this.#oldRelease)
     await this.#underJobs(async () => {
-      await this.#messages.throughCrash(owner, async () => {
-        this.#counts.inFlight += this.#load.abandon(owner).others
-        await this.#service.replicas[owner]!.kill()
-      })
+      await this.#messages.throughCrash(
+        owner,
+        this.#oldRelease === "0.5.0" ? "closed" : isMixed ? "either" : "kept",
+        async () => {
+          this.#counts.inFlight += this.#load.abandon(owner).others
+          await this.#service.replicas[owner]!.kill()
+        }
+      )
       await this.#launch(owner)
     }, owner)
     console.log(`n${owner} was killed as the owner`)
@@ -117,7 +129,7 @@ class Upgrade {
       atLeast("those of the owner", ofOwners, 3, ""),
       info("hand-overs among mixed versions", mixedHandOvers, ""),
       atLeast("requests of survivors in flight at the kills", inFlight, kills, ""),
-      info("messages, without a gap or a repetition", this.#messages.received, ""),
+      ...this.#messages.figures,
       ...await this.#load.audit(client!),
       jobs,
       atMost("additions more or less than jobs", Math.abs(additions - service.added.length), 0, "")
@@ -130,7 +142,8 @@ class Upgrade {
     this.#messages.disconnect(i)
     this.#load.abandon(i)
     await replica.stopForUpdate(0)
-    replica.source = this.#sources[this.#versions[i] = version]
+    this.#versions[i] = version
+    replica.source = version === "current" ? this.#currentSource : source
     await this.#launch(i)
     this.#counts.restarts++
     this.#counts.ofOwners += Number(isOwner)
@@ -177,13 +190,18 @@ class Upgrade {
 }
 
 /** Each replica also runs BullMQ, and counts with node-redis and ioredis. It ends if those notice anything. */
-export const upgradeAndRollBack = async (project: string, tarball?: string): Promise<ReadonlyArray<Figure>> => {
-  const service = await Service.start(installOldRelease(project, tarball), { COUNTS: "true" })
-  return await new Upgrade(service, project).play()
+export const upgradeAndRollBack = async (
+  project: string,
+  from: Release,
+  tarball?: string
+): Promise<ReadonlyArray<Figure>> => {
+  const variables = { COUNTS: "true", ...from === "0.6.0" && { DISTKV_REDIS_CLOSE_SUBSCRIBERS: "false" } }
+  const service = await Service.start(installOldRelease(project, from, tarball), variables)
+  return await new Upgrade(service, project, from).play()
 }
 
 /** Each version starts from the bucket that the other has written, with its keys and delayed jobs. */
 export const rollBackFromBucket = (project: string, tarball?: string): Promise<ReadonlyArray<Figure>> => {
-  const { current, [oldRelease]: old } = makeSources(project)
-  return scaleToZero(installOldRelease(project, tarball), undefined, [current, old, current])
+  const current = makeCurrentSource(project)
+  return scaleToZero(installOldRelease(project, "0.5.0", tarball), undefined, [current, source, current])
 }

@@ -1,10 +1,11 @@
 /** Services that know nothing of distkv, under the installed `distkv run`, through both recipes and through kills. */
-import { type Command, unpackFromDebian, until, Violation } from "@distkv/harness"
-import { existsSync, globSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { type Command, until, Violation } from "@distkv/harness"
+import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { pathToFileURL } from "node:url"
 import { atLeast, atMost, type Figure } from "../run/Report.ts"
+import { useDebian } from "./frameworks/Debian.ts"
 import { StrictClient } from "./RedisClient.ts"
 import { Service } from "./RedisScenarios.ts"
 import { stallMs } from "./Replicas.ts"
@@ -33,24 +34,11 @@ export const nest: Program = {
   status: 143
 }
 
-/** Debian's Ruby looks for its libraries in `/usr`, so it is told where they are. */
 export const sidekiq: Program = {
-  prepare: async () => {
-    const root = await unpackFromDebian({
-      name: "sidekiq",
-      packages: ["ruby", "ruby-sidekiq"],
-      dependencies: "missing"
-    })
-    const find = (...patterns: Array<string>) => patterns.flatMap((one) => globSync(join(root, "usr", one))).join(":")
-    return [
-      "env",
-      `PATH=${find("bin")}:/usr/bin`,
-      `LD_LIBRARY_PATH=${find("lib/*-linux-gnu")}`,
-      `RUBYLIB=${find("lib/ruby/vendor_ruby", "lib/ruby/[0-9]*", "lib/*-linux-gnu/ruby/[0-9]*")}`,
-      `GEM_PATH=${find("share/rubygems-integration/*", "lib/ruby/gems/*")}`,
-      ...["ruby", "-S", "sidekiq", "--concurrency", "20", "--require", "./sidekiq.rb"]
-    ]
-  },
+  prepare: async () => [
+    ...await useDebian("sidekiq", ["ruby", "ruby-sidekiq"]),
+    ...["ruby", "-S", "sidekiq", "--concurrency", "20", "--require", "./sidekiq.rb"]
+  ],
   status: 0
 }
 

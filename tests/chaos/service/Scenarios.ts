@@ -3,6 +3,7 @@ import { readOutput, until, Violation } from "@distkv/harness"
 import { join } from "node:path"
 import { atLeast, atMost, type Figure } from "../run/Report.ts"
 import { withContainers } from "./Cgroups.ts"
+import { crashUnderFrameworks } from "./frameworks/RailsAndCelery.ts"
 import { edit, makeReadmeProgram } from "./Programs.ts"
 import { handOverWithWrongClock } from "./RedisClocks.ts"
 import { crashOwners } from "./RedisCrashes.ts"
@@ -229,7 +230,15 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
   }],
   ["redis-upgrade", {
     description: "Redis' clients work through an upgrade from 0.5.0, a rollback, and the finish",
-    play: (project, _, oldTarball) => upgradeAndRollBack(project, oldTarball)
+    play: (project, _, oldTarball) => upgradeAndRollBack(project, "0.5.0", oldTarball)
+  }],
+  ["redis-upgrade-0.6.0", {
+    description: "the same from 0.6.0, with kills of the owner among mixed versions",
+    play: (project, _, oldTarball) => upgradeAndRollBack(project, "0.6.0", oldTarball)
+  }],
+  ["run-rails-celery", {
+    description: "Debian's Rails and Celery outlast kills and freezes",
+    play: crashUnderFrameworks
   }],
   ...[{}, { heapMiB: 256 }, { heapMiB: 4096 }].flatMap((heap): ReadonlyArray<[string, Scenario]> => {
     const suffix = heap.heapMiB === undefined ? "" : `-${heap.heapMiB}`

@@ -203,7 +203,8 @@ it.runIf(isFull)("a backup that is taken while an image is written restores whol
   while (!isOver) await append()
   writeFileSync(`${folder}/backup`, await backup)
   await kv.close()
-  await readOutput([process.execPath, programFile, "restore", `${folder}/backup`, "--data-dir", `${folder}/data`])
+  const restore = ["restore", `${folder}/backup`, "--data-dir", `${folder}/data`]
+  assert.include(await readOutput([process.execPath, programFile, ...restore]), "restored 0 keys and 2 Redis keys")
   const plain = await openForTest({ ...quick, dataDir: `${folder}/data` })
   assert.deepStrictEqual([await hasPieces(plain), await plain.get("redis/image")], [true, null], "an unfinished image")
   await plain.close()

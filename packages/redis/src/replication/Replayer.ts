@@ -5,7 +5,7 @@
  * Pieces never change, so reading needs no snapshot. The owner may delete them after a new image, and then the reading
  * begins again with that one.
  */
-import type { Compacted, DistKv, ReadError } from "@distkv/core"
+import type { Compacted, Entry, ReadError } from "@distkv/core"
 import { Data, Effect } from "effect"
 import type { CallRunner, RunnerFailed } from "../execution/CallRunner.ts"
 import type { Applied, RecordKind, RunnerStats } from "../execution/Runner.ts"
@@ -31,19 +31,30 @@ type ReplayError = ReadError | Compacted | RunnerFailed | KeysTooLarge | Layout.
 
 const stale = { consistency: "stale" } as const
 
+/** The calls of `DistKv` that reading the journal takes. */
+export interface JournalStore {
+  readonly getMany: (
+    keys: ReadonlyArray<string>,
+    options: typeof stale & { readonly minRevision: number | undefined }
+  ) => Effect.Effect<{ readonly entries: ReadonlyArray<Entry | null> }, ReadError | Compacted>
+  readonly list: (
+    range: typeof stale & { readonly from: string; readonly after?: string | undefined; readonly to: string }
+  ) => Effect.Effect<{ readonly entries: ReadonlyArray<Entry>; readonly more: boolean }, ReadError | Compacted>
+}
+
 export class Replayer {
   /** The runner's key space is that of the log up to here. Null if it may be anything else, and must be loaded anew. */
   position: Position | null = null
   stats: RunnerStats | null = null
   /** True while the key space is loaded from the beginning. */
   isLoading = false
-  readonly #kv: Pick<DistKv["Service"], "getMany" | "list">
+  readonly #kv: JournalStore
   readonly #run: CallRunner
-  readonly #maxMemory: MaxMemory
+  readonly #maxMemory: Pick<MaxMemory, "describeExcess">
   readonly #totals = new TotalsCheck()
   #records = new Layout.RecordAssembler()
 
-  constructor(kv: Pick<DistKv["Service"], "getMany" | "list">, run: CallRunner, maxMemory: MaxMemory) {
+  constructor(kv: JournalStore, run: CallRunner, maxMemory: Pick<MaxMemory, "describeExcess">) {
     this.#maxMemory = maxMemory
     this.#kv = kv
     this.#run = run
@@ -51,7 +62,7 @@ export class Replayer {
 
   /** Reads the journal to its end. Only one fiber may do so at a time. */
   readonly catchUp: Effect.Effect<void, ReplayError> = Effect.gen({ self: this }, function*() {
-    yield* this.#readToEnd
+    yield* this.#readToEnd()
     const image = yield* this.readImage()
     const difference = this.#totals.isDue(image) ? this.#totals.findDifference(image) : undefined
     if (difference === undefined) return
@@ -59,15 +70,18 @@ export class Replayer {
       `this node's Redis keys differ from the owner's, so it loads them again: it had ${difference}`
     )
     this.position = null
-    yield* this.#readToEnd
+    yield* this.#readToEnd()
     const lasting = this.#totals.findDifference(image)
     if (lasting === undefined) return
     yield* Effect.logError(
       `the stored Redis keys differ from the owner's too, so restart the owner: they are ${lasting}`
     )
-  })
+  }).pipe(
+    Effect.onError(() => Effect.sync(() => void (this.position = null))),
+    Effect.ensuring(Effect.sync(() => void (this.isLoading = false)))
+  )
 
-  readonly #readToEnd: Effect.Effect<void, ReplayError> = Effect.gen({ self: this }, function*() {
+  readonly #readToEnd = Effect.fnUntraced(function*(this: Replayer) {
     const { position } = this
     if (position !== null && (yield* this.#follow(position))) return
     this.isLoading = true
@@ -80,10 +94,7 @@ export class Replayer {
         (damage) => Effect.flatMap(this.readImage(), ({ upTo }) => upTo === image.upTo ? damage : Effect.succeed(null))
       )
     }
-  }).pipe(
-    Effect.onError(() => Effect.sync(() => void (this.position = null))),
-    Effect.ensuring(Effect.sync(() => void (this.isLoading = false)))
-  )
+  })
 
   /** Before a claim: checks what following the log does not see: the keys before the log, and its beginning. */
   readonly checkKeys: Effect.Effect<void, ReplayError> = Effect.gen({ self: this }, function*() {
@@ -135,7 +146,7 @@ export class Replayer {
     return yield* this.#replayLog({ piece: upTo, revision, bytes: logBytes })
   })
 
-  #findRevision(piece: number): Effect.Effect<number, ReadError> {
+  #findRevision(piece: number): Effect.Effect<number, ReplayError> {
     const range = { from: Layout.logKey(piece), to: Layout.logKey(piece + 1), keysOnly: true, ...stale }
     return Effect.map(this.#kv.list(range), ({ entries }) => entries[0]?.modRevision ?? 0)
   }

@@ -11,6 +11,7 @@ import type { EndpointFlags } from "../Flags.ts"
 import { noteLine, printLine, shellWord } from "../Output.ts"
 import { type OutputStream, StandardStreams } from "../streams/OutputStream.ts"
 import { leadsTo, statFile } from "../streams/SameFile.ts"
+import { redisOwnerKey } from "./restoredRedis.ts"
 
 interface Flags {
   readonly endpoints: EndpointFlags
@@ -31,8 +32,12 @@ const copy = async (
   body: AsyncIterable<Uint8Array>,
   file: PendingFile,
   signal: AbortSignal
-): Promise<{ readonly bytes: number; readonly revision: number; readonly keys: number }> => {
-  const reader = new SnapshotReader({ header: () => {}, row: () => {} })
+): Promise<{ readonly bytes: number; readonly revision: number; readonly keys: number; hasRedis: boolean }> => {
+  let hasRedis = false
+  const reader = new SnapshotReader({
+    header: () => {},
+    row: (row) => void (hasRedis ||= row._tag === "Entry" && row.entry.key === redisOwnerKey)
+  })
   let bytes = 0
   for await (const piece of body) {
     signal.throwIfAborted()
@@ -42,7 +47,7 @@ const copy = async (
   }
   const { header } = reader.end()
   await file.commit()
-  return { bytes, revision: header.revision, keys: header.keys }
+  return { bytes, revision: header.revision, keys: header.keys, hasRedis }
 }
 
 /** Writes to a standard stream. Its file is not replaced, since the shell may have opened it for appending. */
@@ -94,7 +99,7 @@ export const backup = (flags: Flags) =>
     const probing = { every: timeout ?? defaultTimeout, patience: timeout ?? defaultTimeout, silence }
     const endpoints = yield* orderEndpoints(options, Duration.toMillis(timeout ?? defaultTimeout))
     const { body, endpoint, untilDead } = yield* askForCopy(endpoints, timeout, probing)
-    const { bytes, keys, revision } = yield* Effect.raceFirst(
+    const { bytes, hasRedis, keys, revision } = yield* Effect.raceFirst(
       Effect.tryPromise({ try: (signal) => copy(body, file, signal), catch: refused }),
       Effect.mapError(untilDead, refused)
     )
@@ -102,6 +107,7 @@ export const backup = (flags: Flags) =>
       return yield* report(JSON.stringify({ file: flags.file, bytes, keys, revision: String(revision), endpoint }))
     }
     yield* report(`${name}: ${keys} ${keys === 1 ? "key" : "keys"} as of revision ${revision}, ${bytes} bytes`)
+    if (hasRedis) yield* note("All Redis keys are packed into those keys. A restore counts them.")
     yield* note(
       `restore it with: distkv restore ${stream === undefined ? shellWord(flags.file) : "FILE"} --data-dir DIR`
     )

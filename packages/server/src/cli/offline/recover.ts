@@ -8,6 +8,7 @@ import { failed } from "../ExitStatus.ts"
 import { noteLine, printJson, printLine } from "../Output.ts"
 import { checkExists } from "./directories.ts"
 import { asFailure, fillDirectory } from "./restore.ts"
+import { describeKeys, toRedisField } from "./restoredRedis.ts"
 
 interface Flags {
   readonly dataDir: string
@@ -69,15 +70,15 @@ export const recover = (flags: Flags) =>
       const address = self?.address ??
         formatHostPort({ host: "127.0.0.1", port: identity.raftPort ?? 12000 }) as Member["address"]
       const first = { nodeId: identity.nodeId, address, raftPort: identity.raftPort }
-      const { clusterId, header } = yield* fillDirectory(
+      const { clusterId, header, redis } = yield* fillDirectory(
         made.directory,
         dataDir,
         first,
         Effect.mapError(next, asFailure),
         { minRevision: flags.minRevision, replaces: { clusterId: identity.clusterId, applied, membership } }
       )
-      const revision = header.newRevision
-      return { oldClusterId: identity.clusterId, clusterId, nodeId: identity.nodeId, applied, keys, revision, others }
+      const ids = { oldClusterId: identity.clusterId, clusterId, nodeId: identity.nodeId }
+      return { ...ids, applied, keys, redis, revision: header.newRevision, others }
     }).pipe(
       Effect.provide(Layer.fresh(storage)),
       Effect.mapError((error) => error._tag === "CommandFailed" ? error : failed(error.message))
@@ -92,13 +93,13 @@ export const recover = (flags: Flags) =>
         oldClusterId: done.oldClusterId,
         applied: String(done.applied.index),
         keys: done.keys,
+        ...toRedisField(done.redis),
         revision: String(done.revision)
       })
     }
     yield* printLine(
-      `${done.nodeId} is now the only member of the new cluster ${done.clusterId}, with ${done.keys} ${
-        done.keys === 1 ? "key" : "keys"
-      } at revision ` +
+      `${done.nodeId} is now the only member of the new cluster ${done.clusterId}, ` +
+        `with ${describeKeys(done.keys, done.redis)} at revision ` +
         `${done.revision}: everything in its log, up to entry ${done.applied.index}`
     )
     yield* noteLine(`The old data is kept in ${kept}.`)

@@ -12,6 +12,7 @@ import { noteLine, printJson, printLine, shellWord } from "../Output.ts"
 import { openBackup } from "./BackupFile.ts"
 import { checkWithoutData } from "./directories.ts"
 import { describeJobs, findJobs, pauseJobs } from "./restoredJobs.ts"
+import { describeKeys, findRedisKeys, toRedisField } from "./restoredRedis.ts"
 
 export interface RestoreFlags {
   readonly dataDir: string
@@ -47,9 +48,10 @@ export const fillDirectory = Effect.fnUntraced(function*(
   const clusterId = yield* Offline.drawClusterId
   const self = { id: nodeId, incarnation, publicKey: key.publicKey, address, http: null }
   const identity = { nodeId, incarnation, clusterId, founding: false, raftPort }
-  const [header, jobs] = yield* Offline.beginFrom(identity, self, next, options)
+  const [[header, jobs], redis] = yield* Offline.beginFrom(identity, self, next, options)
     .pipe(
       Effect.zip(options.pauseQueues === true ? Effect.tap(findJobs, pauseJobs) : findJobs),
+      Effect.zip(findRedisKeys),
       // The reserve with which the node will run is not known here.
       Effect.provide(Layer.fresh(LmdbStorage.layer({ directory, reserveBytes: leastReserveBytes }))),
       Effect.scoped,
@@ -58,7 +60,7 @@ export const fillDirectory = Effect.fnUntraced(function*(
         return failed(`the backup ${error.isDamaged ? "is damaged" : "cannot be restored"}: ${error.message}`)
       })
     )
-  return { header, clusterId, jobs }
+  return { header, clusterId, jobs, redis }
 })
 
 /** Creates the node in a directory without data. If that fails, only keys are left, and `cleanUp` runs. */
@@ -105,7 +107,7 @@ export const noteStartSteps = ({ dataDir, raft }: RestoreFlags, moreFlags = ""):
 /** `more` are further fields for `--json`. */
 export const printRestored = Effect.fnUntraced(function*(
   flags: RestoreFlags,
-  { clusterId, header, jobs, nodeId }: Effect.Success<ReturnType<typeof createFirstNode>>,
+  { clusterId, header, jobs, nodeId, redis }: Effect.Success<ReturnType<typeof createFirstNode>>,
   more: object = {}
 ) {
   const { dataDir, pauseQueues: paused = false } = flags
@@ -121,15 +123,14 @@ export const printRestored = Effect.fnUntraced(function*(
       nodeId,
       clusterId,
       keys,
+      ...toRedisField(redis),
       revision: String(revision),
       ...listed,
       ...work,
       ...more
     })
   }
-  yield* printLine(
-    `restored ${keys} ${keys === 1 ? "key" : "keys"} as cluster ${clusterId}, revision ${revision}`
-  )
+  yield* printLine(`restored ${describeKeys(keys, redis)} as cluster ${clusterId}, revision ${revision}`)
   if (pauseKeys.size > 0) yield* printLine(describeJobs(jobs, paused))
   if (tokens.length > 0) {
     const heading = flags.noTokens

@@ -14,6 +14,8 @@ RUN npm install --global --ignore-scripts --legacy-peer-deps --cache /tmp/instal
   && rm -r /tmp/install \
   && install --directory --owner 1000 --group 1000 --mode 700 /var/lib/distkv
 ENV DISTKV_DATA_DIR=/var/lib/distkv
+# Redis needs none of the store's history, which each new replica downloads.
+ENV DISTKV_LIMITS_HISTORY_BYTES=8MiB
 
 USER 1000:1000
 

@@ -1,12 +1,12 @@
 /**
- * The clients of this replica, and its one channel to the owner. The requests of one turn of the event loop travel
- * together. `sendPackets` must run all the time, `forwardTo` for each owner in turn, and `checkLimits` regularly.
+ * The clients of this replica, and its one channel to the owner. `sendPackets` must run all the time, `forwardTo` for
+ * each owner in turn, and `checkLimits` regularly.
  *
  * Invariant (I161): a request that may have written is sent again only if its reply would be in the journal.
  */
 import { Effect, Latch } from "effect"
-import { isPlainRead } from "../commands/Table.ts"
 import type { Channel, Channels } from "../forwarding/Channels.ts"
+import { DeliveredMessages } from "../forwarding/DeliveredMessages.ts"
 import {
   decodeAnswers,
   encodePacket,
@@ -16,13 +16,15 @@ import {
   type ToReplica,
   type Welcome
 } from "../forwarding/Messages.ts"
-import { outline } from "../protocol/RawRequest.ts"
 import { ClientBuffers } from "./ClientBuffers.ts"
 import { measureOutput, type Piece, shareMessage } from "./ClientOutput.ts"
 import { Closures } from "./Closures.ts"
-import { type ClientSocket, Connection, type ConnectionHost, type Outage } from "./Connection.ts"
+import { Connection, type Outage } from "./Connection.ts"
+import type { ClientSocket, ConnectionHost } from "./ConnectionHost.ts"
 import { Crowding } from "./Crowding.ts"
-import { confirmBytes, maxConnections, maxConnectionsBeforeLogin } from "./Limits.ts"
+import { maxConnections, maxConnectionsBeforeLogin } from "./Limits.ts"
+import { OwnerChannel } from "./OwnerChannel.ts"
+import { leftBehind, Subscribers } from "./Subscribers.ts"
 
 /** A longer time between two checks was a pause of this process, and is no outage. */
 const longestCheckMs = 1000
@@ -30,8 +32,6 @@ const warningMs = 10_000
 
 /** This node's term of Raft, if it follows that member in it. */
 type ReadTerm = (leader: string) => number | undefined
-
-const isRead = (message: ToOwner<Text>): boolean => message._tag === "Request" && isPlainRead(outline(message.texts))
 
 export class Forwarder {
   /** True while a member has taken the channel, and is getting ready to own. */
@@ -44,17 +44,12 @@ export class Forwarder {
   readonly #host: ConnectionHost
   readonly #connections = new Map<number, Connection>()
   readonly #crowding: Crowding
+  readonly #subscribers: Subscribers
   readonly #hasMessages = Latch.makeUnsafe(false)
   readonly #isEmpty = Latch.makeUnsafe(true)
-  /** Set from the owner's `Welcome` until its end. */
-  #channel: Channel | null = null
-  #takesRequests = false
-  #outbox: Array<ToOwner<Text>> = []
-  /** The `Output`s of this channel, and the size of those that the owner was not told of. */
-  #outputs = { count: 0, early: 0, isConfirmed: true, bytes: 0 }
+  #current: OwnerChannel | null = null
+  readonly #delivered = new DeliveredMessages()
   readonly #readTermUnder: ReadTerm
-  /** The term that the owner was last told. */
-  #term: number | null = null
   /** This replica's run. It begins anew in another cluster, and if the journal has lost it. */
   #run: { readonly id: string; readonly clusterId: string | undefined; isRegistered: boolean } | null = null
   #nextId: number
@@ -65,13 +60,16 @@ export class Forwarder {
   constructor(
     channels: Channels,
     firstId: number,
-    host: Pick<ConnectionHost, "budget" | "fork" | "now" | "outageTimeoutMs">,
+    host: Pick<ConnectionHost, "budget" | "fork" | "now" | "outageTimeoutMs"> & {
+      closeSubscribers?: boolean | undefined
+    },
     readTermUnder: ReadTerm = () => undefined
   ) {
     this.#readTermUnder = readTermUnder
     this.#channels = channels
     this.#nextId = firstId
-    const remove = ({ id }: Connection): void => {
+    this.#subscribers = new Subscribers(host.closeSubscribers)
+    const remove = (id: number): void => {
       if (this.#connections.delete(id) && this.size === 0) this.#isEmpty.openUnsafe()
     }
     this.#checkedAt = host.now()
@@ -80,7 +78,7 @@ export class Forwarder {
       buffers: new ClientBuffers(host.budget.clientBytes, host.now),
       closures: new Closures(host.fork, host.now),
       post: (message) => this.post(message),
-      takesRequests: () => this.#takesRequests,
+      takesRequests: () => this.#current?.takesRequests === true,
       limitBuffers: () => this.#crowding.limit(),
       remove
     }
@@ -88,7 +86,7 @@ export class Forwarder {
   }
 
   get owner(): string | null {
-    return this.#channel?.peer ?? null
+    return this.#current?.channel.peer ?? null
   }
 
   get size(): number {
@@ -111,7 +109,7 @@ export class Forwarder {
   }
 
   post(message: ToOwner<Text>): void {
-    if (this.#channel !== null && this.#outbox.push(message) === 1) this.#hasMessages.openUnsafe()
+    this.#current?.post(message)
   }
 
   readonly sendPackets: Effect.Effect<never> = Effect.forever(
@@ -155,7 +153,7 @@ export class Forwarder {
     const all = [...this.#connections.values()]
     for (const connection of all) {
       connection.checkTimes(now)
-      const reason = connection.waitOut(this.#channel === null ? outage : null, elapsedMs)
+      const reason = connection.waitOut(this.#current === null ? outage : null, elapsedMs)
       if (reason === null || now - this.#warnedAt < warningMs) continue
       this.#warnedAt = now
       this.#host.fork(Effect.logWarning(`closing connections of Redis' clients that cannot be served: ${reason}`))
@@ -171,7 +169,7 @@ export class Forwarder {
   /** Answers the requests that have arrived, within this time, and closes all connections. */
   drain(timeoutMs: number): Effect.Effect<void> {
     return Effect.gen({ self: this }, function*() {
-      for (const connection of this.#connections.values()) connection.endInput()
+      for (const connection of this.#connections.values()) connection.drain()
       yield* Effect.timeoutOption(Effect.interruptible(this.#isEmpty.await), timeoutMs)
       for (const connection of this.#connections.values()) connection.destroy()
     })
@@ -181,30 +179,22 @@ export class Forwarder {
   close(): void {
     this.post({ _tag: "Leave" })
     this.#sendPacket()
-    this.#channel?.close()
+    this.#current?.channel.close()
   }
 
   #sendPacket(): void {
-    if (this.#channel === null) return
-    const [messages, outputs] = [this.#outbox.splice(0), this.#outputs]
-    const { count, early, isConfirmed } = outputs
-    if (!isConfirmed) messages.push({ _tag: "Confirm", outputs: count, earlyOutputs: early || undefined })
-    outputs.isConfirmed = true
-    outputs.bytes = 0
-    // The term proves something only about requests that arrived before it is read.
-    const term = this.#readTermUnder(this.#channel.peer) ?? null
-    if (term !== this.#term) messages.push({ _tag: "Term", term: this.#term = term })
-    if (messages.some(isRead)) messages.unshift({ _tag: "Reads" })
-    this.#channel.send(encodePacket(messages))
+    this.#current?.sendPacket(this.#readTermUnder(this.#current.channel.peer) ?? null)
   }
 
   #receive(channel: Channel, packet: Uint8Array): void {
     try {
       let published: ReadonlyArray<Piece> = []
-      for (const message of decodeAnswers(packet)) {
-        if (message._tag !== "Published") this.#take(channel, message, published)
-        else published = message.texts.map(shareMessage)
+      const messages = decodeAnswers(packet)
+      for (const message of messages) {
+        if (message._tag === "Published") published = message.texts.map(shareMessage)
+        this.#take(channel, message, published)
       }
+      if (messages[0]?._tag === "Hold") channel.send(encodePacket([{ _tag: "Receipt" }]))
       this.#crowding.limit()
     } catch (error) {
       this.#host.fork(Effect.logError(`the answers of Redis' owner ${channel.peer} cannot be delivered`, error))
@@ -212,22 +202,22 @@ export class Forwarder {
     }
   }
 
-  #take(
-    channel: Channel,
-    message: Exclude<ToReplica<Text>, { _tag: "Published" }>,
-    published: ReadonlyArray<Piece>
-  ): void {
+  #take(channel: Channel, message: ToReplica<Text>, published: ReadonlyArray<Piece>): void {
     switch (message._tag) {
       case "Output":
         this.answered += message.answered
-        this.#outputs[message.isEarly === true ? "early" : "count"]++
-        this.#outputs.isConfirmed = false
-        this.#outputs.bytes += measureOutput(message, published)
-        // The owner may be waiting for this, and it also counts what it has dropped for a client that it closes.
-        if (this.#outputs.bytes >= confirmBytes || message.close !== undefined) this.#hasMessages.openUnsafe()
+        this.#current?.noteOutput(message, measureOutput(message, published))
         return this.#connections.get(message.id)?.takeOutput(message, published)
+      case "Published":
+        return this.#delivered.update(message.ids)
+      case "Hold":
+        return this.#connections.get(message.id)?.hold(message)
       case "Welcome":
         return this.#join(channel, message)
+      case "Roster":
+        return void (this.#subscribers.roster = message)
+      case "Gap":
+        return this.#closeSubscribers(leftBehind)
       case "Registration":
         return this.#takeRegistration(channel, message)
       case "Goodbye":
@@ -237,7 +227,12 @@ export class Forwarder {
     }
   }
 
-  #join(channel: Channel, { clusterId, isSeamless, storesReplies = false }: Welcome): void {
+  #join(channel: Channel, welcome: Welcome): void {
+    const { clusterId, isGathering = false, storesReplies = false } = welcome
+    const { gapAtCrash, roster } = this.#subscribers
+    const gap = this.#subscribers.takeWelcome(welcome)
+    this.#closeSubscribers(gap)
+    if (isGathering && roster !== null) channel.send(encodePacket([roster]))
     if (this.#run?.clusterId !== clusterId) this.#run = null
     // The ids of clients are random and never repeat, so one of them serves as that of the run.
     const { id: run, isRegistered } = this.#run ??= {
@@ -250,14 +245,14 @@ export class Forwarder {
         connection.loseReplies()
       }
     }
-    this.#channel = channel
-    this.#takesRequests = isRegistered || !storesReplies
-    this.#outputs = { count: 0, early: 0, isConfirmed: true, bytes: 0 }
-    this.#term = null
+    this.#current = new OwnerChannel(channel, welcome, () => this.#hasMessages.openUnsafe())
+    this.#current.takesRequests = isRegistered || !storesReplies
     this.awaitsWelcome = false
     const { budget: { clientBytes }, outageTimeoutMs } = this.#host
-    this.post({ _tag: "Hello", run, isRegistered, outageTimeoutMs, takesPublished: true, clientBytes })
-    for (const connection of this.#connections.values()) connection.joinOwner(isSeamless)
+    const offers = { takesPublished: true, holdsReplies: true, delivered: this.#delivered.list() }
+    const keepsSubscribers = gap === null && gapAtCrash === null
+    this.post({ _tag: "Hello", run, isRegistered, outageTimeoutMs, clientBytes, keepsSubscribers, ...offers })
+    for (const connection of this.#connections.values()) connection.joinOwner()
   }
 
   #takeRegistration(channel: Channel, { outcome }: Registration): void {
@@ -267,15 +262,20 @@ export class Forwarder {
       return channel.close()
     }
     this.#run!.isRegistered = outcome === "registered"
-    this.#takesRequests = true
+    this.#current!.takesRequests = true
     for (const { remote } of this.#connections.values()) remote.send()
   }
 
   #loseOwner(isOrderly: boolean): void {
-    if (this.#channel === null) return
-    this.#channel = null
-    this.#takesRequests = false
-    this.#outbox = []
-    for (const connection of this.#connections.values()) connection.loseOwner(isOrderly)
+    if (this.#current === null) return
+    const loss = { isOrderly, gaveIds: this.#current.welcome.givesIds === true }
+    this.#current = null
+    for (const connection of this.#connections.values()) connection.loseOwner(loss)
+    if (!isOrderly) this.#closeSubscribers(this.#subscribers.gapAtCrash)
+  }
+
+  #closeSubscribers(reason: string | null): void {
+    if (reason === null) return
+    for (const connection of this.#connections.values()) connection.missMessages(reason)
   }
 }

@@ -7,11 +7,12 @@
  * committed. Until then, it may call `readEarly`. A follower only calls `apply`, and can become the owner at any time.
  */
 import type { Inspection, InspectionRequest } from "../inspection/Inspector.ts"
+import type { RecencyWriter } from "../keyspace/Recency.ts"
 import type { RunChange, RunTable } from "../keyspace/RunTable.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import type { Room } from "../state/Capacity.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
-import type { ClusterFacts, EngineStats, KeyLimit } from "../state/EngineOptions.ts"
+import type { ClusterFacts, EngineStats, KeyLimit, KeyTotals } from "../state/EngineOptions.ts"
 
 /** The keys and scripts as they were at `startImage`, whatever has been executed or applied since. */
 export interface Image {
@@ -20,6 +21,8 @@ export interface Image {
    * slices in order to a new engine restores the key space, including the meaning of scan cursors.
    */
   next(bytes: number): Uint8Array | undefined
+  /** It gives the order of use after the last slice. */
+  readonly recency: Pick<RecencyWriter, "next">
   /** Gives up an image before its end. */
   cancel(): void
 }
@@ -39,9 +42,9 @@ export interface Engine {
    * Executes a request of a connected client, and then the blocked requests that it has made ready. Returns false if it
    * blocks. Its reply then comes during a later `execute` or `tick`, and the client's next requests must wait for that.
    *
-   * A request that `isRepeated` may have published already, so it delivers no message unless it changes a key.
+   * A request that `isMuted` may have published already, so it delivers no message unless it changes a key.
    */
-  execute(client: number, request: Request, now: number, isRepeated?: boolean): boolean
+  execute(client: number, request: Request, now: number, isMuted?: boolean): boolean
   /**
    * Answers a request while the effects that were taken last are being committed, if it only reads, and none of their
    * keys. Otherwise it returns false, and nothing has happened. Call it only if `mayReadEarly`.
@@ -79,11 +82,14 @@ export interface Engine {
    * the bytes are damaged, of a newer format, or do not fit the key space. The engine must then be thrown away.
    */
   apply(effects: Uint8Array): void
+  /** The same for a record of `Image.recency`, right after the slices of its image. */
+  applyRecency(record: Uint8Array): void
   /** Begins an image, when no effects are pending and no other image is open. */
   startImage(): Image
 
   /** `usedMemory` of `stats`. */
   readonly keyBytes: number
+  readonly totals: KeyTotals
   stats(): EngineStats
   /** Reports to whoever is on call. It changes nothing. */
   inspect(request: InspectionRequest): Inspection

@@ -1,5 +1,6 @@
 import { commands, findCommand, nameOfUnknown } from "../commands/Table.ts"
 import { type Inspection, type InspectionRequest, inspectorOf } from "../inspection/Inspector.ts"
+import { applyRecency } from "../keyspace/Recency.ts"
 import { deleteExpired, nextExpiry } from "../keyspace/Reclaiming.ts"
 import type { RunChange, RunTable } from "../keyspace/RunTable.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
@@ -9,7 +10,15 @@ import type { Room } from "../state/Capacity.ts"
 import type { Client } from "../state/Client.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
 import { Wait } from "../state/Command.ts"
-import type { ClusterFacts, EngineHost, EngineOptions, EngineStats, KeyLimit } from "../state/EngineOptions.ts"
+import { describeFlush } from "../state/describeFlush.ts"
+import type {
+  ClusterFacts,
+  EngineHost,
+  EngineOptions,
+  EngineStats,
+  KeyLimit,
+  KeyTotals
+} from "../state/EngineOptions.ts"
 import { ServerState } from "../state/ServerState.ts"
 import { restoreClient, saveClient, takeStateChange } from "./ClientTransfer.ts"
 import { dispatch } from "./Dispatch.ts"
@@ -59,6 +68,10 @@ class Executor implements Engine {
     return this.server.keyspace.measure("bytes")
   }
 
+  get totals(): KeyTotals {
+    return { keys: this.server.keyspace.size, bytes: this.server.keyspace.measure("imageBytes") }
+  }
+
   get runs(): RunTable {
     return this.server.keyspace.runs
   }
@@ -98,13 +111,13 @@ class Executor implements Engine {
     server.clients.delete(id)
   }
 
-  execute(id: number, given: Request, now: number, isRepeated: boolean = false): boolean {
+  execute(id: number, given: Request, now: number, isMuted: boolean = false): boolean {
     const { server } = this
     const client = this.findClient(id)
     const { resumed } = client
     const request = resumed?.request ?? given
     server.keyspace.now = now
-    const result = this.runAsUnit(client, () => dispatch(client, request, this.diskLimit !== null), isRepeated)
+    const result = this.runAsUnit(client, () => dispatch(client, request, this.diskLimit !== null), isMuted)
     client.resumed = undefined
     if (resumed !== undefined || result instanceof Wait) server.changedClients.add(id)
     if (result instanceof Wait) {
@@ -159,7 +172,7 @@ class Executor implements Engine {
     timeLimit.restart()
     if (this.nextSweepAt <= now && deleteExpired(keyspace, expiriesPerTick) < expiriesPerTick) this.sweptAt = now
     this.keepChanges()
-    for (const { bytes, client } of subscriptions.takeDeliveries()) this.host.push(client.id, bytes)
+    for (const { bytes, client } of subscriptions.takeDeliveries()) this.host.push(client.id, bytes, true)
     this.settle()
   }
 
@@ -187,6 +200,10 @@ class Executor implements Engine {
 
   apply(effects: Uint8Array): void {
     this.server.keyspace.replay(effects)
+  }
+
+  applyRecency(record: Uint8Array): void {
+    applyRecency(this.server.keyspace.databases, record)
   }
 
   startImage(): Image {
@@ -223,7 +240,7 @@ class Executor implements Engine {
   private runAsUnit(
     client: Client,
     run: () => Reply | Wait | undefined,
-    isRepeated: boolean = false
+    isMuted: boolean = false
   ): Bytes | Wait | undefined {
     const { db, protocol, server: { activity, keyspace, subscriptions, timeLimit } } = client
     timeLimit.restart()
@@ -246,14 +263,17 @@ class Executor implements Engine {
     }
     // A request that was queued has at most evicted keys.
     this.hasWritten = client.transaction === undefined && keyspace.changes.count > keyspace.expiredKeys - expiredKeys
+    if (keyspace.changes.flushes !== undefined) this.host.noteFlush?.(describeFlush(client, keyspace.changes.flushes))
     this.keepChanges()
     if (typeof output === "string") activity.counters.outputBytes += output.length
     const deliveries = subscriptions.takeDeliveries()
     if (deliveries.length === 0) return output
     const isPublish = client.lastCommand === "publish" || client.lastCommand === "spublish"
-    const isMuted = isRepeated && !this.hasWritten
-    for (const one of deliveries) if (one.isEvent || !isMuted) this.host.push(one.client.id, one.bytes)
-    if (isMuted) return isPublish ? encodeReply(0, protocol) : output
+    for (const one of deliveries) {
+      const isOfChange = one.isEvent || this.hasWritten
+      if (isOfChange || !isMuted) this.host.push(one.client.id, one.bytes, isOfChange)
+    }
+    if (isMuted && !this.hasWritten) return isPublish ? encodeReply(0, protocol) : output
     // If it ran again, a script or transaction might change a key, and so deliver its messages twice.
     this.hasWritten ||= !isPublish && !this.isDiskFull && deliveries.some(({ isEvent }) => !isEvent)
     return output

@@ -10,9 +10,10 @@ import type { Inspection, InspectionRequest } from "../inspection/Inspector.ts"
 import { InvalidEffects } from "../keyspace/EffectCodec.ts"
 import { MiB } from "../protocol/Limits.ts"
 import { ampleRoom, type Capacity, type Room } from "../state/Capacity.ts"
-import type { EngineHost, EngineOptions, EngineStats, KeyLimit } from "../state/EngineOptions.ts"
-import { Clients, type Outputs } from "./Clients.ts"
+import type { EngineHost, EngineOptions, EngineStats, KeyLimit, KeyTotals } from "../state/EngineOptions.ts"
+import { Clients } from "./Clients.ts"
 import { Inbox, type Input } from "./Inbox.ts"
+import type { Outputs } from "./Outbox.ts"
 
 /** The real memory of the process. */
 export interface MemoryGauge {
@@ -47,9 +48,13 @@ export interface RunnerStats extends EngineStats, Pick<Room, "bytesPerMs"> {
   readonly roomBytes: number
 }
 
+/** An image has its records of effects first, and then those of `Recency.ts`. */
+export type RecordKind = "effects" | "recency"
+
 /** After the last two, the runner needs a `reset`. */
 export type Applied =
-  | { readonly _tag: "Applied"; readonly stats: RunnerStats }
+  /** It has the totals after each record. */
+  | { readonly _tag: "Applied"; readonly stats: RunnerStats; readonly totals: ReadonlyArray<KeyTotals> }
   | { readonly _tag: "Damaged"; readonly flaw: string }
   | { readonly _tag: "OutOfMemory"; readonly keyBytes: number; readonly reason: string }
 
@@ -71,6 +76,10 @@ export interface Batch extends Answers {
   readonly effects: Uint8Array | undefined
   /** The replies that do not depend on those effects. */
   readonly early: Answers | undefined
+  /** The replies to which the effects and the packets only refer. See `sendHolds`. */
+  readonly holds: Answers["packets"]
+  /** The flushes among the effects, as the log describes them. */
+  readonly flushes: ReadonlyArray<string>
   /** The time until there is work without further input; 0 if there is some now. */
   readonly idleMs: number
   readonly isAskedToResign: boolean
@@ -84,6 +93,7 @@ const batchOutputBytes = 4 * MiB
 
 export class Runner {
   readonly #options: RunnerOptions
+  readonly #flushes: Array<string> = []
   #engine!: Engine
   #clients!: Clients
   #inbox!: Inbox
@@ -100,8 +110,9 @@ export class Runner {
     this.#inbox = new Inbox(clients, () => this.#engine)
     const host: EngineHost = {
       reply: (id, bytes, writer, isIndependent) => clients.reply(id, bytes, writer, isIndependent),
-      push: (id, bytes) => clients.push(id, bytes),
+      push: (id, bytes, isOfChange) => clients.push(id, bytes, isOfChange),
       close: (id) => clients.close(id),
+      noteFlush: (description) => void this.#flushes.push(description),
       log: this.#options.log
     }
     this.#engine = createEngine({ ...this.#options, host })
@@ -119,14 +130,17 @@ export class Runner {
   }
 
   /** Applies records of the journal. */
-  apply(records: ReadonlyArray<Uint8Array>): Applied {
+  apply(records: ReadonlyArray<Uint8Array>, kind: RecordKind = "effects"): Applied {
     try {
+      const totals: Array<KeyTotals> = []
       for (const record of records) {
-        this.#engine.apply(record)
+        if (kind === "effects") this.#engine.apply(record)
+        else this.#engine.applyRecency(record)
+        totals.push(this.#engine.totals)
         const { holdsKeys, reason } = this.#findRoom()
         if (!holdsKeys) return { _tag: "OutOfMemory", keyBytes: this.#engine.keyBytes, reason }
       }
-      return { _tag: "Applied", stats: this.#readStats() }
+      return { _tag: "Applied", stats: this.#readStats(), totals }
     } catch (error) {
       if (error instanceof InvalidEffects) return { _tag: "Damaged", flaw: error.message }
       throw error
@@ -138,7 +152,7 @@ export class Runner {
     const [engine, clients, began] = [this.#engine, this.#clients, elapsedMs()]
     const readTime = (): number => now + Math.floor(elapsedMs() - began)
     const readers = new Set<number>()
-    clients.beginBatch()
+    clients.beginBatch(now)
     this.#inbox.take(inputs, now, { isCommitting: false })
     engine.diskLimit = diskLimit
     engine.setCluster({ hasLevel2: storesReplies, voters })
@@ -148,18 +162,26 @@ export class Runner {
     const end = monotonicMs() + batchMs
     clients.execute(readTime, ([name], channel) => {
       if (!isNamed(name, "publish") && !isNamed(name, "ping") && !isNamed(name, "spublish")) readers.add(channel)
-      return engine.pendingBytes < batchEffectBytes && clients.outputBytes < batchOutputBytes && monotonicMs() < end
+      return engine.pendingBytes < batchEffectBytes && clients.outbox.bytes < batchOutputBytes && monotonicMs() < end
     })
-    const { early, outputs } = clients.takeOutput(engine.pendingBytes > 0)
+    const { early, holds, outputs } = clients.takeOutput()
     clients.runs.removeUnneeded(now)
     return {
       ...this.#encode(outputs, readers),
       effects: engine.takeEffects(),
       early: early === undefined || early.size === 0 ? undefined : this.#encode(early, early.keys()),
+      holds: holds.size === 0 ? [] : this.#encode(holds, []).packets,
+      flushes: this.#flushes.splice(0),
       idleMs: clients.hasReady ? 0 : Math.max(0, engine.nextTickAt() - readTime()),
       isAskedToResign: this.#inbox.isAskedToResign,
       stats: this.#readStats()
     }
+  }
+
+  /** Returns what must be appended to the last batch's effects if these replicas may lack its `holds`. */
+  storeHeldReplies(channels: ReadonlyArray<number>): Uint8Array {
+    this.#clients.runs.replaceReferences(channels)
+    return this.#engine.takeEffects()!
   }
 
   /** Answers reads of other keys while the last batch is being committed. It changes nothing that is replicated. */
@@ -169,9 +191,9 @@ export class Runner {
     this.#inbox.take(inputs, now, { isCommitting: true })
     const isDone = clients.readEarly(
       () => now + Math.floor(elapsedMs() - began),
-      () => clients.outputBytes < batchOutputBytes && monotonicMs() < end
+      () => clients.outbox.bytes < batchOutputBytes && monotonicMs() < end
     )
-    const outputs = clients.takeEarlyOutput()
+    const outputs = clients.outbox.takeEarly()
     const needsBatch = clients.hasWork || this.#inbox.hasDeferred
     return { ...this.#encode(outputs, outputs.keys()), hasMore: !isDone, needsBatch }
   }
@@ -189,9 +211,10 @@ export class Runner {
     this.#image = this.#engine.startImage()
   }
 
-  /** Undefined after the last slice. */
-  sliceImage(bytes: number): Uint8Array | undefined {
-    const slice = this.#image!.next(bytes)
+  /** Undefined after the last slice of that kind. */
+  sliceImage(bytes: number, kind: RecordKind = "effects"): Uint8Array | undefined {
+    if (kind === "effects") return this.#image!.next(bytes)
+    const slice = this.#image!.recency.next(bytes)
     if (slice === undefined) this.#image = undefined
     return slice
   }

@@ -12,8 +12,17 @@
  */
 import { maxStoredReplyBytes } from "../connections/Limits.ts"
 import type { Engine } from "../engine/Engine.ts"
+import type { MessageId } from "../forwarding/DeliveredMessages.ts"
 import type { Confirm, Hello, Registration } from "../forwarding/Messages.ts"
-import { describeSubscribed, measureReplies, measureSubscribed, type StoredClient } from "../keyspace/RunTable.ts"
+import { referTo } from "../forwarding/ReplyReference.ts"
+import {
+  describeSubscribed,
+  measureReplies,
+  measureSubscribed,
+  type Replies,
+  type StoredClient,
+  writeWithoutReplies
+} from "../keyspace/RunTable.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { SentOutputs } from "./SentOutputs.ts"
 import { UnconfirmedReplies, type Written } from "./UnconfirmedReplies.ts"
@@ -26,6 +35,8 @@ interface ServedRun {
   readonly unconfirmed: SentOutputs<{ readonly replies: UnconfirmedReplies; readonly upTo: number }>
   /** The clients whose stored replies are not needed any more. */
   readonly obsolete: Set<number>
+  /** The clients that the replica has opened and not closed, including those that this owner has closed. */
+  readonly clients: Map<number, UnconfirmedReplies>
 }
 
 /** A run ends when its replica has been away for so many of its `outageTimeout`s. That is checked now and then. */
@@ -42,6 +53,9 @@ export class ServedRuns {
   /** Since when this owner has missed each run. One that has left is missed since ever. */
   readonly #absentSince = new Map<Bytes, number>()
   #searchedAt = -Infinity
+  #batchTime = 0
+  /** What the last batch would have stored without references. */
+  #referred: Array<readonly [channel: number, written: Written]> = []
 
   /** `maxStoredBytes` is for the replies of all connections together. */
   constructor(engine: () => Engine, maxStoredBytes: number) {
@@ -54,7 +68,14 @@ export class ServedRuns {
     const standing = stored !== undefined ? "registered" : isRegistered ? "unknown" : "new"
     // The clients that the replica does not open are gone.
     const obsolete = new Set(stored?.clients.keys())
-    const run: ServedRun = { id, outageTimeoutMs, standing: "new", unconfirmed: new SentOutputs(), obsolete }
+    const run: ServedRun = {
+      id,
+      outageTimeoutMs,
+      standing: "new",
+      unconfirmed: new SentOutputs(),
+      obsolete,
+      clients: new Map()
+    }
     this.#byChannel.set(channel, run)
     this.#absentSince.delete(id)
     if (standing !== "new") this.#decide(channel, run, standing)
@@ -86,6 +107,7 @@ export class ServedRuns {
     const run = this.#byChannel.get(channel)
     if (run === undefined) return {}
     const replies = new UnconfirmedReplies(id, answered)
+    run.clients.set(id, replies)
     const stored = this.#findStored(run, id)
     if (stored === undefined || stored.last <= answered) return { replies }
     run.obsolete.delete(id)
@@ -97,6 +119,14 @@ export class ServedRuns {
   close(channel: number, id: number): void {
     const run = this.#byChannel.get(channel)
     if (run !== undefined && this.#findStored(run, id) !== undefined) run.obsolete.add(id)
+    run?.clients.delete(id)
+  }
+
+  /** False once the request's replica has its reply or has closed its connection, or if the run has ended. */
+  mayBeRepeated([runId, client, request]: MessageId): boolean {
+    const run = [...this.#byChannel.values()].find(({ id }) => id === runId)
+    if (run === undefined) return this.#engine().runs.all.has(runId)
+    return request > (run.clients.get(client)?.confirmed ?? Infinity)
   }
 
   confirm(channel: number, message: Confirm): void {
@@ -121,12 +151,41 @@ export class ServedRuns {
   }
 
   /** Call it for each `Output` at the end of a batch, in their order. */
-  noteOutput(channel: number, replies: UnconfirmedReplies, hasChangedState: boolean, isEarly: boolean): void {
+  noteOutput(channel: number, replies: UnconfirmedReplies, isEarly: boolean): void {
+    this.#byChannel.get(channel)?.unconfirmed.add({ replies, upTo: replies.answered }, isEarly)
+  }
+
+  store(channel: number, written: Written): void {
     const run = this.#byChannel.get(channel)
-    const written = replies.endBatch(hasChangedState)
-    if (run === undefined) return
-    run.unconfirmed.add({ replies, upTo: replies.answered }, isEarly)
-    if (written !== undefined && run.standing === "registered") this.#store(run, replies, written)
+    if (run?.standing === "registered") this.#store(run, written)
+  }
+
+  /** False on a full disk, where `replaceReferences` might find no room. */
+  takesReferences(channel: number): boolean {
+    return this.#byChannel.get(channel)?.standing === "registered" && this.#roomBytes === Infinity
+  }
+
+  /**
+   * Stores a reference to the replies of this batch, and returns it. The replica's receipt for them also confirms all
+   * earlier replies, so those are dropped. Without that receipt, `replaceReferences` must be called before the commit.
+   */
+  storeReference(channel: number, written: Written): Bytes {
+    const run = this.#byChannel.get(channel)!
+    const { from, text, to } = written.replies.at(-1)!
+    const reference = referTo(text, this.#batchTime)
+    this.#referred.push([channel, { ...written, replies: [...this.#findKept(run, written), ...written.replies] }])
+    this.#store(run, { ...written, confirmed: from, replies: [{ from, to, text: reference }] })
+    return reference
+  }
+
+  /** Stores the replies themselves in the place of this batch's references. */
+  replaceReferences(channels: ReadonlyArray<number>): void {
+    for (const [channel, written] of this.#referred) if (channels.includes(channel)) this.store(channel, written)
+  }
+
+  beginBatch(now: number): void {
+    this.#batchTime = now
+    if (this.#referred.length > 0) this.#referred = []
   }
 
   /** Adds the removals to a batch that needs a commit anyway. A full disk keeps its room for requests. */
@@ -153,6 +212,7 @@ export class ServedRuns {
   /** Ends the work as the owner. */
   clear(): void {
     for (const map of [this.#byChannel, this.#registrations, this.#absentSince]) map.clear()
+    this.#referred = []
   }
 
   /** What a full disk has left for the replies of one more change. */
@@ -170,18 +230,21 @@ export class ServedRuns {
     return this.#engine().runs.all.get(id)?.clients.get(client)
   }
 
-  #store(run: ServedRun, { client, confirmed }: UnconfirmedReplies, { replies, settings, subscribed }: Written): void {
+  /** The stored replies that the replica may still lack. */
+  #findKept(run: ServedRun, { client, confirmed }: Written): ReadonlyArray<Replies> {
+    return this.#findStored(run, client)?.replies.filter(({ to }) => to > confirmed) ?? []
+  }
+
+  #store(run: ServedRun, written: Written): void {
+    const { client, confirmed, replies, settings, subscribed } = written
     const engine = this.#engine()
     run.obsolete.delete(client)
-    const kept = this.#findStored(run, client)?.replies.filter(({ to }) => to > confirmed) ?? []
+    const kept = this.#findKept(run, written)
     const bytes = measureReplies(replies) + measureSubscribed(subscribed) + replies.length * settings[2].length
     const fits = measureReplies(kept) + bytes <= maxStoredReplyBytes &&
       engine.runs.bytes + bytes <= this.#maxStoredBytes &&
       bytes + (replies.length - 1) * changeBytes <= this.#roomBytes
-    if (!fits) {
-      const { to } = replies.at(-1)!
-      return engine.changeRuns(["storeReplies", run.id, client, to, to, to, "", 0, 2, "", 0])
-    }
+    if (!fits) return engine.changeRuns(writeWithoutReplies(run.id, client, replies.at(-1)!.to))
     for (const { from, text, to } of replies) {
       engine.changeRuns(["storeReplies", run.id, client, confirmed, from, to, text, ...settings])
     }

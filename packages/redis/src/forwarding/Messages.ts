@@ -10,6 +10,7 @@ import { type Bytes, readBytes, writeBytes } from "../protocol/Bytes.ts"
 import { joinBytes } from "../protocol/joinBytes.ts"
 import { largeBytes, release } from "../protocol/LargeBuffers.ts"
 import { type ClientState, type StateChange, subscriptionKinds } from "../state/ClientState.ts"
+import type { MessageId } from "./DeliveredMessages.ts"
 
 /** A replica keeps large texts as buffers, each with memory of its own. Its sockets send them without a copy. */
 export type Text = Bytes | Buffer
@@ -25,6 +26,12 @@ export interface Hello {
   readonly takesPublished?: boolean | undefined
   /** Its memory for the input and output of clients. Above that, it closes those who do not read. */
   readonly clientBytes?: number | undefined
+  /** Its subscribers stay connected, even those that only the stored replies show. */
+  readonly keepsSubscribers?: boolean | undefined
+  /** It understands `Hold`. */
+  readonly holdsReplies?: boolean | undefined
+  /** Its `DeliveredMessages`. A replica of 0.6.0 has none, and so gets no message of a repeated request. */
+  readonly delivered?: ReadonlyArray<MessageId> | undefined
 }
 
 /** The requests of a connection have numbers from 1, and follow this message without them. */
@@ -36,6 +43,8 @@ export interface Open {
   readonly answered?: number | undefined
   /** The number of the last request that an earlier owner may have executed. */
   readonly inDoubt?: number | undefined
+  /** The same for the owners that gave messages no ids. Default: `inDoubt`. */
+  readonly withoutIds?: number | undefined
   /** It has missed messages, and gets no more. */
   readonly hasGap?: boolean | undefined
 }
@@ -73,10 +82,28 @@ export type ToOwner<T extends Text = Bytes> =
   /** The sender leads the cluster, and is ready to take over. */
   | { readonly _tag: "Resign" }
 
+/** Tells that a packet with `Hold`s has arrived. It has a packet of its own, which the owner's node reads itself. */
+export interface Receipt {
+  readonly _tag: "Receipt"
+}
+
+/**
+ * The replies up to a client's last write, which is not committed yet. The replica keeps them until the client's next
+ * `Output`, from whichever owner, and passes them on only if that refers to them (`ReplyReference.ts`).
+ */
+export interface Hold<T extends Text = Bytes> {
+  readonly _tag: "Hold"
+  readonly id: number
+  readonly reference: Bytes
+  readonly texts: readonly [T]
+}
+
 /** The encoded messages for subscribers, to which the `Output`s of the same packet refer. */
 export interface Published<T extends Text = Bytes> {
   readonly _tag: "Published"
   readonly texts: ReadonlyArray<T>
+  /** The updates of the replica's `DeliveredMessages`. */
+  readonly ids?: ReadonlyArray<MessageId> | undefined
 }
 
 /** So many messages of `Published`, from the index `first` on, belong `at` this offset of an `Output`'s text. */
@@ -105,6 +132,24 @@ export interface Welcome {
   readonly clusterId?: string | undefined
   /** It stores the replies of registered runs, and answers the `Hello` of any other run. */
   readonly storesReplies?: boolean | undefined
+  /** It keeps the replicas' `DeliveredMessages` up to date, and sends a `Roster`. */
+  readonly givesIds?: boolean | undefined
+  /** It has executed nothing yet, and waits for replicas. One that has missed messages all the same gets a `Gap`. */
+  readonly isGathering?: boolean | undefined
+}
+
+/**
+ * The replicas that an owner serves. It sends that to them at each change. A replica gives its last one to an owner that
+ * gathers, in a packet of its own before the `Hello`.
+ */
+export interface Roster {
+  readonly _tag: "Roster"
+  /** That of the owner's claim. Together with `version`, it tells which roster is the newest. */
+  readonly revision: number
+  readonly version: number
+  readonly members: ReadonlyArray<string>
+  /** The store's default for that option. */
+  readonly closeSubscribers: boolean
 }
 
 /**
@@ -120,14 +165,18 @@ export interface Registration {
 export type ToReplica<T extends Text = Bytes> =
   | Welcome
   | Registration
+  | Roster
+  /** The others have gone on without this replica. */
+  | { readonly _tag: "Gap" }
   | Published<T>
+  | Hold<T>
   | Output<T>
   /** The owner has resigned. No unanswered request has had an effect. */
   | { readonly _tag: "Goodbye"; readonly states: ReadonlyArray<readonly [id: number, state: ClientState]> }
 
 export const isSubscribed = (state: ClientState): boolean => subscriptionKinds.some((kind) => state[kind] !== undefined)
 
-export const encodePacket = (messages: ReadonlyArray<ToOwner<Text>> | ReadonlyArray<ToReplica>): Uint8Array => {
+export const encodePacket = (messages: ReadonlyArray<ToOwner<Text> | ToReplica | Receipt>): Uint8Array => {
   const texts: Array<Text> = []
   let textBytes = 0
   const measure = (text: Text): number => {
@@ -146,9 +195,15 @@ export const encodePacket = (messages: ReadonlyArray<ToOwner<Text>> | ReadonlyAr
   return packet
 }
 
-const readsHeader = Buffer.from(JSON.stringify([{ _tag: "Reads" }]).slice(0, -1))
+/** Recognises the first message of a packet without decoding it. */
+const beginsWith = (tag: string): (packet: Uint8Array) => boolean => {
+  const header = Buffer.from(`[{"_tag":"${tag}"`)
+  return (packet) => header.every((byte, i) => packet[4 + i] === byte)
+}
 
-export const hasReads = (packet: Uint8Array): boolean => readsHeader.every((byte, i) => packet[4 + i] === byte)
+export const hasReads: (packet: Uint8Array) => boolean = beginsWith("Reads")
+export const isReceipt: (packet: Uint8Array) => boolean = beginsWith("Receipt")
+export const isRoster: (packet: Uint8Array) => boolean = beginsWith("Roster")
 
 const decode = (bytes: Uint8Array, readText: (packet: Buffer, start: number, end: number) => Text): Array<unknown> => {
   const packet = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)

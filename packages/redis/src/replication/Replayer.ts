@@ -5,13 +5,15 @@
  * Pieces never change, so reading needs no snapshot. The owner may delete them after a new image, and then the reading
  * begins again with that one.
  */
-import type { Compacted, DistKv, ReadError } from "@distkv/core"
+import type { Compacted, Entry, ReadError } from "@distkv/core"
 import { Data, Effect } from "effect"
 import type { CallRunner, RunnerFailed } from "../execution/CallRunner.ts"
-import type { Applied, RunnerStats } from "../execution/Runner.ts"
+import type { Applied, RecordKind, RunnerStats } from "../execution/Runner.ts"
+import type { KeyTotals } from "../state/EngineOptions.ts"
 import * as Layout from "./Layout.ts"
 import type { MaxMemory } from "./MaxMemory.ts"
 import { paceWrite } from "./paceWrite.ts"
+import { TotalsCheck } from "./TotalsCheck.ts"
 
 /** A place in the log. */
 export interface Position {
@@ -29,18 +31,30 @@ type ReplayError = ReadError | Compacted | RunnerFailed | KeysTooLarge | Layout.
 
 const stale = { consistency: "stale" } as const
 
+/** The calls of `DistKv` that reading the journal takes. */
+export interface JournalStore {
+  readonly getMany: (
+    keys: ReadonlyArray<string>,
+    options: typeof stale & { readonly minRevision: number | undefined }
+  ) => Effect.Effect<{ readonly entries: ReadonlyArray<Entry | null> }, ReadError | Compacted>
+  readonly list: (
+    range: typeof stale & { readonly from: string; readonly after?: string | undefined; readonly to: string }
+  ) => Effect.Effect<{ readonly entries: ReadonlyArray<Entry>; readonly more: boolean }, ReadError | Compacted>
+}
+
 export class Replayer {
   /** The runner's key space is that of the log up to here. Null if it may be anything else, and must be loaded anew. */
   position: Position | null = null
   stats: RunnerStats | null = null
   /** True while the key space is loaded from the beginning. */
   isLoading = false
-  readonly #kv: Pick<DistKv["Service"], "getMany" | "list">
+  readonly #kv: JournalStore
   readonly #run: CallRunner
-  readonly #maxMemory: MaxMemory
+  readonly #maxMemory: Pick<MaxMemory, "describeExcess">
+  readonly #totals = new TotalsCheck()
   #records = new Layout.RecordAssembler()
 
-  constructor(kv: Pick<DistKv["Service"], "getMany" | "list">, run: CallRunner, maxMemory: MaxMemory) {
+  constructor(kv: JournalStore, run: CallRunner, maxMemory: Pick<MaxMemory, "describeExcess">) {
     this.#maxMemory = maxMemory
     this.#kv = kv
     this.#run = run
@@ -48,6 +62,26 @@ export class Replayer {
 
   /** Reads the journal to its end. Only one fiber may do so at a time. */
   readonly catchUp: Effect.Effect<void, ReplayError> = Effect.gen({ self: this }, function*() {
+    yield* this.#readToEnd()
+    const image = yield* this.readImage()
+    const difference = this.#totals.isDue(image) ? this.#totals.findDifference(image) : undefined
+    if (difference === undefined) return
+    yield* Effect.logError(
+      `this node's Redis keys differ from the owner's, so it loads them again: it had ${difference}`
+    )
+    this.position = null
+    yield* this.#readToEnd()
+    const lasting = this.#totals.findDifference(image)
+    if (lasting === undefined) return
+    yield* Effect.logError(
+      `the stored Redis keys differ from the owner's too, so restart the owner: they are ${lasting}`
+    )
+  }).pipe(
+    Effect.onError(() => Effect.sync(() => void (this.position = null))),
+    Effect.ensuring(Effect.sync(() => void (this.isLoading = false)))
+  )
+
+  readonly #readToEnd = Effect.fnUntraced(function*(this: Replayer) {
     const { position } = this
     if (position !== null && (yield* this.#follow(position))) return
     this.isLoading = true
@@ -60,10 +94,7 @@ export class Replayer {
         (damage) => Effect.flatMap(this.readImage(), ({ upTo }) => upTo === image.upTo ? damage : Effect.succeed(null))
       )
     }
-  }).pipe(
-    Effect.onError(() => Effect.sync(() => void (this.position = null))),
-    Effect.ensuring(Effect.sync(() => void (this.isLoading = false)))
-  )
+  })
 
   /** Before a claim: checks what following the log does not see: the keys before the log, and its beginning. */
   readonly checkKeys: Effect.Effect<void, ReplayError> = Effect.gen({ self: this }, function*() {
@@ -99,19 +130,23 @@ export class Replayer {
     return true
   })
 
-  readonly #load = Effect.fnUntraced(function*(this: Replayer, { logBytes, pieces, upTo }: Layout.ImageRecord) {
+  readonly #load = Effect.fnUntraced(function*(this: Replayer, image: Layout.ImageRecord) {
+    const { logBytes, pieces, recencyPieces = 0, upTo } = image
     yield* this.#run("reset")
     this.#records = new Layout.RecordAssembler()
+    this.#totals.clear()
     yield* this.#apply([], Layout.imageKey)
     const keyOf = (i: number): string => Layout.imagePieceKey(upTo, i)
-    const { piece } = yield* this.#replay({ piece: 0, revision: 0, bytes: 0 }, keyOf, keyOf(pieces + 1))
-    if (piece < pieces || this.#records.isWithinRecord) return yield* Layout.missingKey(keyOf(piece + 1))
+    const end = yield* this.#replay({ piece: 0, revision: 0, bytes: 0 }, keyOf, keyOf(pieces + 1))
+    if (end.piece < pieces || this.#records.isWithinRecord) return yield* Layout.missingKey(keyOf(end.piece + 1))
+    if (recencyPieces > 0) yield* this.#replay(end, keyOf, keyOf(pieces + recencyPieces + 1), "recency")
     const revision = yield* this.#findRevision(upTo)
     if (upTo > 0 && revision === 0) return yield* Layout.missingKey(Layout.logKey(upTo))
+    this.#totals.add(upTo, { keys: this.stats!.keys, bytes: this.stats!.imageBytes })
     return yield* this.#replayLog({ piece: upTo, revision, bytes: logBytes })
   })
 
-  #findRevision(piece: number): Effect.Effect<number, ReadError> {
+  #findRevision(piece: number): Effect.Effect<number, ReplayError> {
     const range = { from: Layout.logKey(piece), to: Layout.logKey(piece + 1), keysOnly: true, ...stale }
     return Effect.map(this.#kv.list(range), ({ entries }) => entries[0]?.modRevision ?? 0)
   }
@@ -122,10 +157,11 @@ export class Replayer {
 
   /** Applies the pieces after a position, up to the key `to`. */
   readonly #replay = Effect.fnUntraced(
-    function*(this: Replayer, { bytes, piece, revision }: Position, keyOf: (piece: number) => string, to: string) {
+    function*(this: Replayer, from: Position, keyOf: (piece: number) => string, to: string, kind?: RecordKind) {
+      let { bytes, piece, revision } = from
       for (let after = keyOf(piece);;) {
         const { entries, more } = yield* this.#kv.list({ from: Layout.prefix, after, to, ...stale })
-        const records: Array<Uint8Array> = []
+        const records = new Map<number, Uint8Array>()
         for (const entry of entries) {
           if (entry.key === Layout.ownerKey) continue
           if (entry.key !== keyOf(++piece)) {
@@ -135,21 +171,27 @@ export class Replayer {
           }
           const record = this.#records.add(entry)
           if (record instanceof Layout.JournalDamaged) return yield* record
-          if (record !== undefined) records.push(record)
+          if (record !== undefined) records.set(piece, record)
           bytes += Layout.measurePiece(entry.value)
           revision = entry.modRevision
         }
-        if (records.length > 0) yield* this.#apply(records, keyOf(piece))
+        const totals = records.size > 0 ? yield* this.#apply([...records.values()], keyOf(piece), kind) : []
+        const logPieces = keyOf === Layout.logKey ? [...records.keys()] : []
+        for (const [i, last] of logPieces.entries()) this.#totals.add(last, totals[i]!)
         if (!more) return { piece, revision, bytes }
         after = entries.at(-1)!.key
       }
     }
   )
 
-  #apply(records: ReadonlyArray<Uint8Array>, lastKey: string): Effect.Effect<void, ReplayError> {
+  #apply(
+    records: ReadonlyArray<Uint8Array>,
+    lastKey: string,
+    kind?: RecordKind
+  ): Effect.Effect<ReadonlyArray<KeyTotals>, ReplayError> {
     const bytes = records.reduce((sum, { length }) => sum + length, 0)
     const apply = Effect.catchIf(
-      this.#run("apply", records),
+      this.#run("apply", records, kind),
       ({ isOutOfMemory }) => isOutOfMemory === true,
       () =>
         Effect.succeed<Applied>({
@@ -158,8 +200,8 @@ export class Replayer {
           reason: "the heap is full"
         })
     )
-    return Effect.flatMap(apply, (result): Effect.Effect<void, ReplayError> => {
-      if (result._tag === "Applied") return paceWrite(bytes, this.stats = result.stats)
+    return Effect.flatMap(apply, (result): Effect.Effect<ReadonlyArray<KeyTotals>, ReplayError> => {
+      if (result._tag === "Applied") return Effect.as(paceWrite(bytes, this.stats = result.stats), result.totals)
       if (result._tag === "Damaged") {
         return Layout.unreadable(`a record up to the store's key ${lastKey} (${result.flaw})`)
       }

@@ -116,8 +116,8 @@ describe.for(Object.entries(failures))("if %s before the replies arrive", ([, fa
     assert.deepStrictEqual(cluster.ask(watcher, "MULTI", "SET c 1", "EXEC"), ["+OK", "+QUEUED", null])
   })
 
-  it("a subscriber gets its replies, but no more messages, and is then closed", () => {
-    const scene = begin()
+  it("with closeSubscribers, a subscriber gets its replies, but no more messages, and is then closed", () => {
+    const scene = begin({ closeSubscribers: true })
     const { client, cluster, hold, other, sim } = scene
     const writer = cluster.connect(other)
     cluster.ask(client, "SUBSCRIBE a", "SUBSCRIBE b", "SUBSCRIBE c")
@@ -139,6 +139,7 @@ describe.for(Object.entries(failures))("if %s before the replies arrive", ([, fa
     const { client, cluster, hold, third } = scene
     cluster.ask(client, `SET big ${"v".repeat(maxStoredReplyBytes / 2)}`)
     hold("GET big", "GET big", "INCR a")
+    assert.deepStrictEqual(cluster.ask(third, "GET a"), ["1"])
     fail(scene)
     assert.isEmpty(awaitReplies(scene, client, 3))
     assert.deepStrictEqual(cluster.ask(third, "GET a"), ["1"])
@@ -197,7 +198,7 @@ it("a repeated request delivers no message twice, and one that was never sent de
   cluster.lanes.reset(other)
   sim.until("no owner", () => cluster.find(other)!.readStatus().owner === null)
   client.send("PUBLISH news three")
-  assert.deepStrictEqual([...awaitReplies(scene, client, 2), ...awaitReplies(scene, second, 1)], [0, 1, 0])
+  assert.deepStrictEqual([...awaitReplies(scene, client, 2), ...awaitReplies(scene, second, 1)], [1, 1, 0])
   sim.run(100)
   assert.deepStrictEqual(subscriber.replies.map((message) => (message as Array<string>)[2]), ["one", "two", "three"])
 })

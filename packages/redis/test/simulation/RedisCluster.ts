@@ -16,7 +16,8 @@ import { parseReply } from "../../src/protocol/ReplyParser.ts"
 import { type RedisReplica, startReplica } from "../../src/RedisReplica.ts"
 import type { JournalSizes } from "../../src/replication/Parts.ts"
 import type { EvictionPolicy } from "../../src/state/EngineOptions.ts"
-import { actAsOlder } from "./OlderReplica.ts"
+import { ChannelWatch } from "./ChannelWatch.ts"
+import { actAsOlder, knownTo050, knownTo060 } from "./OlderReplica.ts"
 import { type Host, SimLanes } from "./SimLanes.ts"
 
 export interface RedisClusterOptions extends SimClusterOptions, Partial<JournalSizes> {
@@ -24,8 +25,11 @@ export interface RedisClusterOptions extends SimClusterOptions, Partial<JournalS
   readonly without?: ReadonlyArray<string>
   /** The nodes whose clients reach the owner as in version 0.5.0. That needs level 1. */
   readonly older?: ReadonlyArray<string>
+  /** The same for version 0.6.0. */
+  readonly previous?: ReadonlyArray<string>
   readonly stop?: Partial<StopOptions>
   readonly outageTimeoutMs?: number
+  readonly closeSubscribers?: boolean
   readonly budget?: MemoryBudget
   readonly maxMemory?: number
   readonly policy?: EvictionPolicy
@@ -52,6 +56,7 @@ export class SimClient {
   unread: Array<() => void> | null = null
   /** Is called once, after the next reply or the end of the connection. */
   onNews: (() => void) | null = null
+  onReply: ((reply: Plain) => void) | null = null
   readonly #host: Host
   #isClosed = false
 
@@ -65,6 +70,7 @@ export class SimClient {
       const buffer = typeof bytes === "string" ? Buffer.from(bytes, "latin1") : bytes
       for (let parsed, at = 0; (parsed = parseReply(buffer, at)) !== undefined; at = parsed.end) {
         this.replies.push(toPlain(parsed.reply))
+        this.onReply?.(this.replies.at(-1)!)
       }
       if (this.unread === null) host.after(0, written)
       else this.unread.push(written)
@@ -124,9 +130,13 @@ export class RedisCluster {
   readonly logged: Array<string> = []
   /** Those of each node, as of its last start. */
   readonly channels = new Map<string, Channels>()
+  readonly runners = new Map<string, Runner>()
+  readonly watches = new Map<string, ChannelWatch>()
+  readonly options: RedisClusterOptions
   readonly #replicas = new Map<string, { readonly replica: RedisReplica; readonly host: Host }>()
 
   constructor(options: RedisClusterOptions = {}) {
+    this.options = options
     this.sim = SimCluster.make({ ...options, app: Layer.effectDiscard(Effect.suspend(() => this.#serve(options))) })
     this.lanes = new SimLanes(this.sim)
     this.sim.start()
@@ -183,12 +193,17 @@ export class RedisCluster {
   #serve(options: RedisClusterOptions): Effect.Effect<void, unknown, DistKv | Scope.Scope> {
     return Effect.gen({ self: this }, function*() {
       const { leastLogBytes = 4000, outageTimeoutMs = 30_000, pieceBytes = 200, without = [] } = options
-      const { budget = largestBudget } = options
+      const { budget = largestBudget, closeSubscribers } = options
       const kv = yield* DistKv
       const { nodeId: id } = yield* kv.status
       if (without.includes(id)) return
       const [host, channels] = [this.sim.node(id).host!, new Channels()]
-      if (options.older?.includes(id) === true) actAsOlder(channels)
+      if (options.older?.includes(id) === true) actAsOlder(channels, knownTo050)
+      if (options.previous?.includes(id) === true) actAsOlder(channels, knownTo060)
+      this.watches.set(
+        id,
+        new ChannelWatch(channels, (text) => this.sim.world.violate("I217", `${text} was sent again`))
+      )
       const clock = yield* Clock.Clock
       const run = this.#makeRunner(id, clock, options)
       // A defect is logged together with what was thrown.
@@ -214,7 +229,7 @@ export class RedisCluster {
       }
       const capacity = options.gauge?.(id).capacity ?? { containerBytes: Infinity, heapBytes: Infinity }
       const sizes = { pieceBytes, leastLogBytes, budget, maxMemory: options.maxMemory, capacity }
-      const replica = yield* startReplica({ ...parts, ...sizes, stop, outageTimeoutMs }).pipe(
+      const replica = yield* startReplica({ ...parts, ...sizes, stop, outageTimeoutMs, closeSubscribers }).pipe(
         Effect.provideService(DistKv, this.#intercept(id, kv)),
         Effect.provideService(Logger.CurrentLoggers, new Set([...yield* Logger.CurrentLoggers, findDefects]))
       )
@@ -273,6 +288,7 @@ export class RedisCluster {
         if (level === "error") this.sim.world.violate("a defect", message)
       }
     })
+    this.runners.set(id, runner)
     return (name, ...args) =>
       Effect.suspend(() => {
         if (name === "reset") this.deadRunners.delete(id)

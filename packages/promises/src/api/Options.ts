@@ -77,6 +77,11 @@ export interface RedisOptions {
   readonly scriptTimeout?: Duration | undefined
   /** The keyspace notifications until a client's `CONFIG SET` stores others, in Redis' letters, such as `"Ex"`. */
   readonly notifyKeyspaceEvents?: string | undefined
+  /**
+   * A crash of the owner closes all subscribers, since they may have missed messages. Default: false, but true for a store
+   * that has served Redis before 0.7.0.
+   */
+  readonly closeSubscribers?: boolean | undefined
 }
 
 /** The options of a node's HTTP interface. Those for TLS and tokens also apply to `redis`; the others need `http`. */

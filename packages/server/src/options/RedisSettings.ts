@@ -51,6 +51,13 @@ export const redisSettings = {
     name: "redisScriptTimeout",
     flag: "With --redis: the CPU time that a script may take without deleting anything"
   }),
+  closeSubscribers: Setting.define({
+    value: Schema.UndefinedOr(Schema.Boolean),
+    default: undefined,
+    text: SettingText.toggle,
+    name: "redisCloseSubscribers",
+    flag: "With --redis: close all subscribers when the owner crashes (default: only in a store from before 0.7.0)"
+  }),
   notifyKeyspaceEvents: Setting.define({
     value: Schema.UndefinedOr(Schema.String.check(Schema.isPattern(eventLetters, { expected: eventsExpected }))),
     default: undefined,

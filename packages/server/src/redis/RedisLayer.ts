@@ -76,7 +76,8 @@ export const withRedis = <Services>(
     const findInstantReads = () => findNodeCalls(kv)?.instantReads
     const memory = { budget, capacity, maxMemory, machineBytes: totalmem() }
     const parts = { ...memory, channels, run, readLevel, findInstantReads, wallMs: () => Date.now() }
-    const replica = yield* startReplica({ ...parts, stop, outageTimeoutMs, pieceBytes, leastLogBytes }).pipe(
+    const forClients = { stop, outageTimeoutMs, closeSubscribers: plan.closeSubscribers }
+    const replica = yield* startReplica({ ...parts, ...forClients, pieceBytes, leastLogBytes }).pipe(
       Effect.provideService(DistKv, kv),
       Effect.withTracerEnabled(false),
       Effect.orDie

@@ -1,7 +1,7 @@
 // The same tests for each runner. `assertEqual` is the runner's own assertion.
 const assert = require("node:assert/strict")
 const crypto = require("node:crypto")
-const { once } = require("node:events")
+const events = require("node:events")
 const { createServer } = require("node:http")
 const { setTimeout: sleep } = require("node:timers/promises")
 
@@ -60,7 +60,7 @@ module.exports = (explore, assertEqual) => {
         /nothing has caught Error: lost/
       )
       const server = createServer((_, response) => response.end("real")).listen(0, "127.0.0.1").unref()
-      await once(server, "listening")
+      await events.once(server, "listening")
       const url = `http://127.0.0.1:${server.address().port}/`
       await assert.rejects(exploreAction(() => fetch(url)), /real I\/O \(fetch http:/)
       assert.equal(await (await fetch(url)).text(), "real")

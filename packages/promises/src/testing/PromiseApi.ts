@@ -1,12 +1,12 @@
 /** Runs a service that uses Promises on a simulated node, with the same `kv` that `open` makes. */
 import { DistKv as ServiceKey } from "@distkv/core/internal/contract"
+import { defaultShutdownMs } from "@distkv/jobs/internal"
 import { type Api, isProgrammingError } from "@distkv/simulator/internal/explore"
 import { Effect } from "effect"
 import { surroundingsKey } from "../adapters/Surroundings.ts"
 import { isolateWork } from "../running/KeepAlive.ts"
 import { Runner } from "../running/Runner.ts"
 import { Task } from "../running/Task.ts"
-import { defaultShutdownMs } from "@distkv/jobs/internal"
 import { makeSurroundings, makeTwin } from "../starting/Start.ts"
 
 const otherEntry = 'for a service that uses Effect, import explore from "distkv/testing"'

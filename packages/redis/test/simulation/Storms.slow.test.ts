@@ -2,7 +2,7 @@
 import { DistKv } from "@distkv/core"
 import { isFull, listSeeds } from "@distkv/harness"
 import { defaultSimSettings, makePrng, type Prng } from "@distkv/simulator"
-import { atLevel, finishUpgrade, setLevel } from "@distkv/simulator/internal"
+import { atLevel, ClosedLinks, finishUpgrade, setLevel } from "@distkv/simulator/internal"
 import { Effect } from "effect"
 import { assert, it } from "vitest"
 import { RedisCluster, type RedisClusterOptions } from "./RedisCluster.ts"
@@ -72,6 +72,7 @@ const begin = (seed: number, { learners = 0, ...options }: Shape = {}): [RedisCl
   // These check the store's past for every key that ever was, which takes most of a run. So only some seeds have them.
   if (seed % 50 > 2) { for (const id of ["I37", "I46"] as const) cluster.sim.view.omit(id) }
   cluster.lanes.delayMs = random.pick([0.5, 5, 20])
+  ClosedLinks.of(cluster.sim).vary()
   const owner = cluster.awaitOwner()
   for (const id of cluster.sim.ids.filter((one) => one !== owner && cluster.find(one)).slice(0, learners)) {
     cluster.store(owner, (kv) => kv.members.demote(id))

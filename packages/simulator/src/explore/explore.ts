@@ -7,7 +7,6 @@ import { runExploration } from "./Exploration.ts"
 import type { Api } from "./Test.ts"
 
 /** If a function has a parameter without a type, TypeScript infers nothing from the plain values that it returns. */
-// oxlint-disable-next-line typescript/no-explicit-any
 type Uninferred = any
 
 /** A service, the calls that `explore` may make, and what must hold. */

@@ -52,7 +52,9 @@ const isPublished = (path) =>
   !/\.tsbuildinfo$|[\\/]server[\\/]dist[\\/](cli$|main\.)|[\\/]promises[\\/]dist$|[\\/]dist[\\/](promises|adapters)\./
     .test(path) && !/[\\/]dist[\\/](register\.|promises$)/.test(path)
 
-/** The names of `distkv` with core's own `DistKvLayer`, which needs nothing of Node: for browsers and `@distkv/core`. */
+/**
+ * The names of `distkv` with core's own `DistKvLayer`, which needs nothing of Node: for browsers and `@distkv/core`.
+ */
 const portableEntry = 'export * from "@distkv/core";\nexport * from "@distkv/jobs";\n'
 
 const assemble = () => {

@@ -89,7 +89,7 @@ dot stands for a nested object, so \`raft.port\` is \`{ raft: { port } }\`.
 | \`ServerLayer.config\` | Effect's \`Config\`, which by default has the environment variables |
 | \`DistKvLayer.config\` with \`SshTransport.config\` and \`LmdbStorage.config\` | the same, without the settings of HTTP and Redis |
 
-**A node warns of each \`DISTKV_*\` variable that has no effect on it**, and suggests the nearest name for a misspelt one.
+**A node warns of each \`DISTKV_*\` variable that has no effect on it**, and suggests a name for a misspelt one.
 The variables of [connection flags](cli.md#connection-flags) and of Kubernetes' Services get no warning. An empty variable
 counts as unset. If a variable changes what a command writes or deletes, the command says so on standard error.
 

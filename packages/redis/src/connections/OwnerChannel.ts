@@ -1,4 +1,6 @@
-/** A replica's channel to an owner, from its `Welcome` on. The messages of one turn of the event loop form one packet. */
+/**
+ * A replica's channel to an owner, from its `Welcome` on. The messages of one turn of the event loop form one packet.
+ */
 import { isPlainRead } from "../commands/Table.ts"
 import type { Channel } from "../forwarding/Channels.ts"
 import { encodePacket, type Output, type Text, type ToOwner, type Welcome } from "../forwarding/Messages.ts"

@@ -167,8 +167,8 @@ export class Clients implements Omit<EngineHost, "log"> {
   }
 
   /**
-   * Disconnects all clients, and returns their states for each channel. It leaves out those that a replica knows better:
-   * the states that a retracted batch has changed, and those of clients whose greeting may have gone on (I213).
+   * Disconnects all clients, and returns their states for each channel. It leaves out those that a replica knows
+   * better: the states that a retracted batch has changed, and those of clients whose greeting may have gone on (I213).
    */
   dismiss(retractsBatch: boolean): Map<number, Array<readonly [id: number, state: ClientState]>> {
     this.runs.clear()

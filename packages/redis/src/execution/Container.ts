@@ -26,7 +26,8 @@ const readSum = ([path, lines, unitBytes]: Source): number =>
 
 /**
  * Returns a function that reads the anonymous memory. `process.availableMemory` would not do: it counts cached pages of
- * files, which fill any container that writes. A reading that fails, as without a free descriptor, repeats the last one.
+ * files, which fill any container that writes. A reading that fails, as without a free descriptor, repeats the last
+ * one.
  */
 export const makeUseReader = (container: Container, log: (message: string) => void): () => number => {
   let hasLogged = false

@@ -1,7 +1,7 @@
 /**
- * Which published messages one replica has got, so that a repeated request delivers none twice (I215). The replica keeps
- * this record, and gives each owner a copy. A connection's requests run in order, and all messages of one request travel
- * in one packet. So one number for each publishing connection is enough.
+ * Which published messages one replica has got, so that a repeated request delivers none twice (I215). The replica
+ * keeps this record, and gives each owner a copy. A connection's requests run in order, and all messages of one request
+ * travel in one packet. So one number for each publishing connection is enough.
  */
 import type { Bytes } from "../protocol/Bytes.ts"
 

@@ -139,8 +139,8 @@ export interface Welcome {
 }
 
 /**
- * The replicas that an owner serves. It sends that to them at each change. A replica gives its last one to an owner that
- * gathers, in a packet of its own before the `Hello`.
+ * The replicas that an owner serves. It sends that to them at each change. A replica gives its last one to an owner
+ * that gathers, in a packet of its own before the `Hello`.
  */
 export interface Roster {
   readonly _tag: "Roster"

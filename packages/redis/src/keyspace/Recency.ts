@@ -1,6 +1,6 @@
 /**
- * The order in which keys were used, as an image stores it for eviction (I218). Each key has one byte, its rank, and each
- * rank has about as many keys as any other.
+ * The order in which keys were used, as an image stores it for eviction (I218). Each key has one byte, its rank, and
+ * each rank has about as many keys as any other.
  *
  * A record has a database (u8), the position of its first key there (u32), and the ranks from that key on.
  */

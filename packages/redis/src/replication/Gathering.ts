@@ -17,8 +17,8 @@ export const handOverMs = 2000
 /** Clients that time out after a second must also outlast the election. */
 const afterCrashMs = 500
 /**
- * A replica leaves the roster once the owner has proved its claim this long after the loss of their channel. Until then,
- * the owner may be the one that is cut off or being replaced.
+ * A replica leaves the roster once the owner has proved its claim this long after the loss of their channel. Until
+ * then, the owner may be the one that is cut off or being replaced.
  */
 const absentMs = 1000
 

@@ -1,4 +1,6 @@
-/** The packets with replies to hold for which one replica has not sent its receipt, and how long others wait for that. */
+/**
+ * The packets with replies to hold for which one replica has not sent its receipt, and how long others wait for that.
+ */
 
 /** A receipt is on time within this much, plus the time to transfer its packet. */
 const roundTripMs = 25

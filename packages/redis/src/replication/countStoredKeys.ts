@@ -30,8 +30,8 @@ const toJournalStore = (scan: ScanEntries): JournalStore => ({
 })
 
 /**
- * Counts the Redis keys of a store, or fails with the reason why it cannot. Only loading tells their number. That happens
- * in a thread, so that too little memory does not end the process.
+ * Counts the Redis keys of a store, or fails with the reason why it cannot. Only loading tells their number. That
+ * happens in a thread, so that too little memory does not end the process.
  */
 export const countStoredKeys = (
   scan: ScanEntries,

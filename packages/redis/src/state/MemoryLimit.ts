@@ -11,7 +11,9 @@ import type { ServerState } from "./ServerState.ts"
 /** The warning is repeated only after the use has been below the second share. */
 const [warnAbove, rearmBelow] = [0.8, 0.7]
 const roomWarningMs = 600_000
-/** When the container becomes full, the keys may grow by this much. At its pace, that lasts until the owner has moved. */
+/**
+ * When the container becomes full, the keys may grow by this much. At its pace, that lasts until the owner has moved.
+ */
 const graceBytes = MiB
 /** In a shortage, freed space can be used again up to half of the free memory, and always up to this size. */
 const leastReusableBytes = 16 * MiB

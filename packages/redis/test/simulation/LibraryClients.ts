@@ -58,7 +58,9 @@ export const timeOut: Habit = ({ cluster, random }, { call, done, id, name, paus
   call("SELECT 5", () => write(1))
 }
 
-/** Several callers read a large value and a counter, and raise the counter. So each reply follows from the earlier ones. */
+/**
+ * Several callers read a large value and a counter, and raise the counter. So each reply follows from the earlier ones.
+ */
 export const shareConnection: Habit = ({ expect }, { call, name, pause }) => {
   const pages = Array.from({ length: pagesPerRead }, () => page)
   let [count, busy] = [0, 0]

@@ -4,8 +4,8 @@ import type { Stage } from "./Programs.ts"
 import type { SimClient } from "./RedisCluster.ts"
 
 /**
- * `news` and `shard` get the tokens of transactions, and `plain` unique texts that mostly need no commit. `numbered` gets
- * the name of a connection with a rising number, and `events` the deletions of keys with unique names.
+ * `news` and `shard` get the tokens of transactions, and `plain` unique texts that mostly need no commit. `numbered`
+ * gets the name of a connection with a rising number, and `events` the deletions of keys with unique names.
  */
 export const subscriptions = {
   news: "SUBSCRIBE news",

@@ -93,7 +93,9 @@ export const readDirectory = Effect.fnUntraced(function*(
   return { ...token ?? (yield* readOperatorToken(dataDir)), url: yield* readOperatorFile(dataDir, "url") }
 })
 
-/** The operator's token from `DISTKV_DATA_DIR`. That variable may be set for `start` alone, so it need not lead to one. */
+/**
+ * The operator's token from `DISTKV_DATA_DIR`. That variable may be set for `start` alone, so it need not lead to one.
+ */
 export const findBoundToken = Effect.fnUntraced(function*(
   urls: ReadonlyArray<string>
 ): Effect.fn.Return<Credentials, CommandFailed> {

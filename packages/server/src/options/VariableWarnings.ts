@@ -19,7 +19,9 @@ const otherVariables: ReadonlySet<string> = new Set(
   ].flatMap((names) => names.split(" ").map((name) => environmentName(name)))
 )
 
-/** True for what Kubernetes sets for a Service whose name begins with `distkv`. `DISTKV_REDIS_PORT=6380` is not that. */
+/**
+ * True for what Kubernetes sets for a Service whose name begins with `distkv`. `DISTKV_REDIS_PORT=6380` is not that.
+ */
 const isServiceLink = (name: string, value: string): boolean =>
   /_SERVICE_(HOST|PORT(_\w+)?)$|_PORT_\d+_(TCP|UDP|SCTP)(_(PROTO|PORT|ADDR))?$/.test(name) ||
   (name.endsWith("_PORT") && /^(tcp|udp|sctp):\/\//.test(value))
@@ -54,7 +56,9 @@ const judge = (name: string, variables: Variables, findReason: FindReason): stri
   return placeholder && `${name} is used as it is written, although it looks like ${placeholder}`
 }
 
-/** Of each group, only one variable can count. The releases have accepted some combinations, so they are not refused. */
+/**
+ * Of each group, only one variable can count. The releases have accepted some combinations, so they are not refused.
+ */
 const alternatives: ReadonlyArray<ReadonlyArray<string>> = [
   ["DISTKV_SECRET_FILE", "DISTKV_SECRET"],
   ["DISTKV_PEERS", "DISTKV_JOIN", "DISTKV_BOOTSTRAP_IF_NEW", "DISTKV_START"],

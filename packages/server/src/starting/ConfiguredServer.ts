@@ -29,7 +29,9 @@ export const readServerOptions: Effect.Effect<ConfiguredOptions, Config.ConfigEr
     : options
 })
 
-/** Without these variables, the node uses the program's own logger and tracer. They never change those of the program. */
+/**
+ * Without these variables, the node uses the program's own logger and tracer. They never change those of the program.
+ */
 const telemetryLayer = (options: ProcessOptions): Layer.Layer<never> =>
   Layer.mergeAll(
     options.logLevel === undefined

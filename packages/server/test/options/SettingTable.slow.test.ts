@@ -4,8 +4,8 @@ import { MakeBackup, StorageOptions, TransportOptions } from "@distkv/core/inter
 import { LmdbStorage } from "@distkv/storage-lmdb"
 import { SshTransport } from "@distkv/transport-ssh"
 import * as NodeServices from "@effect/platform-node/NodeServices"
-import { expect, it } from "@effect/vitest"
-import { Duration, Effect, Layer, Predicate, Record, Redacted, References } from "effect"
+import { assert, expect, it } from "@effect/vitest"
+import { Duration, Effect, Layer, Record, Redacted, References } from "effect"
 import { Command } from "effect/cli"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -141,7 +141,7 @@ const expectOption = (options: object, row: SettingRow, text: string, way: Way):
   const translation = own === undefined ? translations[row.path] : undefined
   const [found, meant] = translation ? [getPath(options, translation[0]), translation[1]] : [own, row.text.parse(text)]
   expect(meant).toBeDefined()
-  expect(toPlain(found), way).toEqual(toPlain(meant))
+  expect({ [way]: toPlain(found) }).toEqual({ [way]: toPlain(meant) })
 }
 
 for (const row of settingTable) {
@@ -155,7 +155,7 @@ for (const row of settingTable) {
       for (const way of ways) {
         const { value, warnings } = yield* withVariables(env, read(way, folder, env))
         const isHonoured = row.ways.includes(way)
-        expect(warnings.filter((line) => line.startsWith(`${row.variable} `)), way).toHaveLength(isHonoured ? 0 : 1)
+        assert.lengthOf(warnings.filter((line) => line.startsWith(`${row.variable} `)), isHonoured ? 0 : 1, way)
         if (!isHonoured) continue
         expectOption(value, row, text, way)
         if (!way.startsWith("distkv ") || row.flag === undefined) continue
@@ -183,8 +183,8 @@ it("a shared node accepts each setting under its other path, and refuses another
   )
   expect(pairs.length).toBeGreaterThan(30)
   for (const [given, running] of pairs) {
-    expect(findContradiction(nest(given, 7), nest(running, 7)), given).toBeUndefined()
-    expect(findContradiction(nest(given, 7), nest(running, 8)), given).toSatisfy(Predicate.isString)
+    assert.isUndefined(findContradiction(nest(given, 7), nest(running, 7)), given)
+    assert.isString(findContradiction(nest(given, 7), nest(running, 8)), given)
   }
   const spelled = { backup: "s3://a", redis: { maxMemory: "1KiB" } }
   expect(findContradiction(spelled, { backup: { url: "s3://a" }, redis: { maxMemory: 1024 } })).toBeUndefined()

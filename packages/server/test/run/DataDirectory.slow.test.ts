@@ -1,4 +1,6 @@
-/** Commands without `--data-dir` find the directory of `run`, and the commands that start nodes name unused settings. */
+/**
+ * Commands without `--data-dir` find the directory of `run`, and the commands that start nodes name unused settings.
+ */
 import { drawPort } from "@distkv/harness"
 import { ConfigProvider, Effect } from "effect"
 import { once } from "node:events"

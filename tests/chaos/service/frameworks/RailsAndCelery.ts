@@ -1,4 +1,6 @@
-/** Debian's Rails and Celery under `distkv run`, through kills and freezes of the owner. The others must notice nothing. */
+/**
+ * Debian's Rails and Celery under `distkv run`, through kills and freezes of the owner. The others must notice nothing.
+ */
 import { end, Violation } from "@distkv/harness"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"

@@ -22,7 +22,9 @@ const countAddedUpTo = (stream: Stream, id: StreamId): number => {
 export const countNextRead = (stream: Stream, entriesRead: number, id: StreamId): number =>
   entriesRead === unknownCount || hasGapFrom(stream, id) ? countAddedUpTo(stream, id) : entriesRead + 1
 
-/** A group's count misses the entries that were trimmed before it read them, so the stream's own content is the limit. */
+/**
+ * A group's count misses the entries that were trimmed before it read them, so the stream's own content is the limit.
+ */
 export const findLag = (stream: Stream, { entriesRead, lastId }: Group): number | null => {
   const left = stream.size - stream.countBelow(lastId + 1n)
   if (left === 0) return 0

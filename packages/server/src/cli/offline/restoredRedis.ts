@@ -1,4 +1,6 @@
-/** Counts the Redis keys in a restored state. They are packed into a few keys of the store, whose number says nothing. */
+/**
+ * Counts the Redis keys in a restored state. They are packed into a few keys of the store, whose number says nothing.
+ */
 import { type Key, StateStore } from "@distkv/core"
 import { findContainerMemory } from "@distkv/files/internal"
 import { Effect, Result } from "effect"

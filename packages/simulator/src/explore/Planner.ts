@@ -102,12 +102,12 @@ export class Planner {
     const meanwhile = [
       // Rivals come early, and again when the victim's leases have ended.
       ...maybe(0.3, [this.#call(begin, actions, others)]),
-      ...maybe(0.9, [this.#call(begin + failoverMs, same, others)]),
+      this.#call(begin + failoverMs, same, others),
       ...maybe(0.5, this.#callInTurn(drawSome(), begin + failoverMs + 200, others)),
-      ...maybe(0.8, this.#callInTurn([random.pick(same), ...drawSome()], Math.max(begin, end - 3000), others)),
+      ...maybe(0.95, this.#callInTurn([random.pick(same), ...drawSome()], Math.max(begin, end - 3000), others)),
       // The victim is asked while it knows nothing of that, and rivals are at work when it returns.
       ...maybe(0.4, this.#callInTurn(drawSome(), Math.max(begin, end - 1000), [moment.node])),
-      ...maybe(0.3, [-20, 10].map((ms) => this.#call(Math.round(moment.at) + blow.ms + ms, same, others)))
+      ...maybe(0.15, [-20, 10].map((ms) => this.#call(Math.round(moment.at) + blow.ms + ms, same, others)))
     ]
     const { at, node, ...when } = trigger
     return [

@@ -45,6 +45,19 @@ it("passes a service that catches the defect of its own fiber", () => {
   assert.doesNotThrow(play(Effect.succeed(Effect.exit(Effect.timeout(Effect.die("caught"), 100)))))
 })
 
+it("gives clients the DistKv that the service provides", () => {
+  const wrap = (kv: DistKv["Service"]): DistKv["Service"] => ({ ...kv, set: (key, value) => kv.set(`t/${key}`, value) })
+  assert.doesNotThrow(() =>
+    simulate({
+      seeds: 1,
+      faultMs: 500,
+      tag: DistKv,
+      service: Layer.effect(DistKv, DistKv.use((kv) => Effect.succeed(wrap(kv)))),
+      property: () => ({ client: (kv) => kv.set("a", "b"), verify: (kv) => kv.get("t/a") })
+    })
+  )
+})
+
 it("has a clock of whole milliseconds", () => {
   assert.doesNotThrow(play(Effect.succeed(Effect.map(Clock.currentTimeMillis, (now) => assert.equal(now % 1, 0)))))
 })

@@ -1,6 +1,6 @@
 /** One seed of `simulate`: random faults under load, one long fault, the aftermath, and `verify`. */
 import { DistKv } from "@distkv/core"
-import { Cause, type Context, Effect, Exit, Layer, Scope } from "effect"
+import { Cause, Context, Effect, Exit, Layer, Scope } from "effect"
 import { promiseHooks } from "node:v8"
 import type { Fault } from "../explore/Contract.ts"
 import { Adversary } from "../faults/Adversary.ts"
@@ -94,11 +94,12 @@ export class LoadedRun<Id, Service> {
         onBug: (error) => this.#violate(nodeId, Cause.die(error)),
         tell: () => () => {}
       }, kv)
-      this.#contexts.set(nodeId, context)
       while (true) {
         const scope = yield* Scope.fork(yield* Effect.scope)
         const build = Layer.buildWithScope(Layer.fresh(this.#options.service), scope)
         const exit = yield* Effect.exit(Effect.provideContext(build, context))
+        // The service may provide a `DistKv` of its own, which its clients must get.
+        if (Exit.isSuccess(exit)) this.#contexts.set(nodeId, Context.merge(context, exit.value))
         if (Exit.isSuccess(exit) || findBugs(exit.cause, isEffectDefect).length > 0) return yield* exit
         this.#startError = describeError(Cause.squash(exit.cause))
         yield* Scope.close(scope, exit)

@@ -41,8 +41,8 @@ it("finds a job that is not idempotent, with freezes alone", () => {
   assert.throws(play(make, { seeds: 100, faults: ["pause"] }), /it ran twice/)
 })
 
-it("passes a service that catches the defect of its own fiber", () => {
-  assert.doesNotThrow(play(Effect.succeed(Effect.exit(Effect.timeout(Effect.die("caught"), 100)))))
+it.each<unknown>(["caught", new SyntaxError("caught")])("passes a service that catches its fiber's %s", (defect) => {
+  assert.doesNotThrow(play(Effect.succeed(Effect.exit(Effect.timeout(Effect.die(defect), 100)))))
 })
 
 it("gives clients the DistKv that the service provides", () => {

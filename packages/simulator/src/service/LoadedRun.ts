@@ -10,7 +10,7 @@ import { calmNetwork } from "../world/NetworkFaults.ts"
 import { SimCluster } from "../world/SimCluster.ts"
 import type { SimHost } from "../world/SimHost.ts"
 import type { SimNode } from "../world/SimNode.ts"
-import { describeError, findBugs, isEffectDefect, isProgrammingError } from "./Errors.ts"
+import { describeError, findBugs, isEffectDefect } from "./Errors.ts"
 import { Faults, pastLeaseMs } from "./Faults.ts"
 import { Moments } from "./Moments.ts"
 import { makeObservedContext, type RunningJob, writes } from "./Observation.ts"
@@ -90,7 +90,7 @@ export class LoadedRun<Id, Service> {
         jobs: this.#jobs,
         isDefect: isEffectDefect,
         // A parent may catch the defect of its fiber, and such programs have always passed.
-        isFiberDefect: isProgrammingError,
+        isFiberDefect: () => false,
         onBug: (error) => this.#violate(nodeId, Cause.die(error)),
         tell: () => () => {}
       }, kv)

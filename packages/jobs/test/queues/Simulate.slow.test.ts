@@ -58,12 +58,18 @@ it("gives clients the DistKv that the service provides", () => {
   )
 })
 
+it("passes a client with a loop of its own", () => {
+  const make = DistKv.use((kv) => Effect.succeed(Effect.forever(Effect.delay(Effect.ignore(kv.set("a", "b")), 500))))
+  assert.doesNotThrow(play(make))
+})
+
 it("has a clock of whole milliseconds", () => {
   assert.doesNotThrow(play(Effect.succeed(Effect.map(Clock.currentTimeMillis, (now) => assert.equal(now % 1, 0)))))
 })
 
 it.each<readonly [string, Make, RegExp]>([
   ["calls that all fail", Effect.succeed(Effect.fail("sold out")), /no call of a client has succeeded: 'sold out'/],
+  ["calls that only wait", Effect.succeed(Effect.never), /none has ended/],
   ["a start that always fails", Effect.fail("no settings"), /does not start on n1: 'no settings'/],
   ["a Promise in a call", Effect.succeed(Effect.promise(async () => 1)), /cannot wait for a Promise/],
   ["a Promise in a handler", withWorker(() => Effect.promise(async () => 1)), /cannot wait for a Promise/],

@@ -33,7 +33,9 @@ export class LoadedRun<Id, Service> {
   readonly #contexts = new Map<string, Context.Context<DistKv>>()
   /** The mean pause between a client's calls; null once the clients have stopped. */
   #pauseMs: number | null = 20
-  #callError = "none has ended"
+  #callError: string | null = null
+  /** True once a store call has succeeded while a client's call was in progress. */
+  #hasUsedStore = false
   #startError = "it still waits"
   #hasSeenPromise = false
 
@@ -69,6 +71,8 @@ export class LoadedRun<Id, Service> {
       this.#awaitServices()
       if (isLong) cluster.exit(this.#listMembers()[0]!.id, awaitSettled(this.#jobs), 2 * patienceMs)
       this.#checkPromises()
+      // A client with a loop of its own never returns, so its store calls count instead.
+      this.hasSucceeded ||= this.#callError === null && this.#hasUsedStore
       for (const { id } of this.#listMembers()) this.#verify(id)
     } finally {
       stopWatching()
@@ -76,7 +80,7 @@ export class LoadedRun<Id, Service> {
   }
 
   failWithoutSuccess(): void {
-    this.#fail(`was never tested, since no call of a client has succeeded: ${this.#callError}`)
+    this.#fail(`was never tested, since no call of a client has succeeded: ${this.#callError ?? "none has ended"}`)
   }
 
   /** A start that fails is tried again, as a platform would restart its process. */
@@ -92,7 +96,7 @@ export class LoadedRun<Id, Service> {
         // A parent may catch the defect of its fiber, and such programs have always passed.
         isFiberDefect: () => false,
         onBug: (error) => this.#violate(nodeId, Cause.die(error)),
-        tell: () => () => {}
+        tell: () => (_, isOk) => void (this.#hasUsedStore ||= isOk && this.#calls.size > 0)
       }, kv)
       while (true) {
         const scope = yield* Scope.fork(yield* Effect.scope)

@@ -120,6 +120,19 @@ describe("inside the service", () => {
   })
 })
 
+it.each<readonly [string, (kv: DistKv, body: () => number) => Promise<unknown>]>([
+  ["a lock", (kv, body) => kv.withLock("a", body)],
+  ["a leader", (kv, body) => kv.whileLeader("a", body)],
+  ["an update", (kv, body) => kv.collection<number>("c/").update("a", body, { initial: 0 })]
+])("fails for a TypeError in %s only if nothing catches it", async (_, run) => {
+  const body = (): number => {
+    throw new TypeError("fetch failed")
+  }
+  await playOnce((kv) => run(kv, body).catch(() => 0))
+  expect((await catchFailure(playOnce((kv) => run(kv, body)))).reason).toBe("defect")
+  expect((await catchFailure(playOnce((kv) => void run(kv, body)))).reason).toBe("defect")
+})
+
 describe("a run fails", () => {
   const inJob = (handler: () => unknown): Act => (kv) => {
     kv.queue("q").work(handler)

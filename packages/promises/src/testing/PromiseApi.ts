@@ -39,5 +39,7 @@ export const promiseApi: Api = {
   }),
   call,
   isDefect: isProgrammingError,
+  // A fiber's error rejects a Promise, which the service may catch. If it does not, the run fails there.
+  isFiberDefect: () => false,
   beginRun: isolateWork
 }

@@ -1,7 +1,7 @@
 /** One start of the user's service on one node. Its states are starting, serving, stopping and over. */
 import { awaitReady, DistKv } from "@distkv/core"
 import { Cause, Context, Effect, Exit, type Fiber, Random, Scheduler, Scope } from "effect"
-import { describeBriefly, describeError, isOutage } from "../service/Errors.ts"
+import { describeBriefly, describeError, findBugs, isOutage } from "../service/Errors.ts"
 import type { Moments } from "../service/Moments.ts"
 import { makeObservedContext, type RunningJob } from "../service/Observation.ts"
 import type { Prng } from "../world/Prng.ts"
@@ -57,7 +57,7 @@ export class ServiceProcess implements Owner {
   readonly #context: Context.Context<DistKv>
 
   constructor(parts: ProcessParts, node: SimNode) {
-    const { api: { isDefect }, drawRandom, jobs, journal, moments } = parts
+    const { api: { isDefect, isFiberDefect }, drawRandom, jobs, journal, moments } = parts
     const host = this.host = node.host!
     this.drawRandom = drawRandom
     this.#parts = parts
@@ -67,7 +67,7 @@ export class ServiceProcess implements Owner {
       moments,
       jobs,
       isDefect,
-      isFiberDefect: isDefect,
+      isFiberDefect,
       onBug: (error) => journal.fail(node.id, toFinding("defect", "", error)),
       tell: (kind, text) => this.end.bind(this, this.begin(kind, text))
     }, Context.get(node.services!, DistKv))
@@ -169,7 +169,13 @@ export class ServiceProcess implements Owner {
   }
 
   #fork<A, E>(effect: Effect.Effect<A, E, DistKv>): Fiber.Fiber<A, E> {
-    return currentOwner.run(this, () => Effect.runForkWith(this.#context)(effect))
+    const { api, journal } = this.#parts
+    const fiber = currentOwner.run(this, () => Effect.runForkWith(this.#context)(effect))
+    fiber.addObserver((exit) => {
+      if (Exit.isSuccess(exit)) return
+      for (const bug of findBugs(exit.cause, api.isDefect)) journal.fail(this.#node.id, toFinding("defect", "", bug))
+    })
+    return fiber
   }
 
   /** A fake that all nodes share can wake a fiber of a frozen or crashed node. So each operation checks for that. */

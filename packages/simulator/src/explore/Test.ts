@@ -10,7 +10,9 @@ export interface Api {
   readonly start: (service: unknown, node: string) => Effect.Effect<unknown, unknown, DistKv | Scope.Scope>
   /** Runs an action or `verify`. `name` is for messages. */
   readonly call: (name: string, body: () => unknown) => Effect.Effect<unknown, unknown, DistKv>
+  /** Which defects are bugs in a start, a call or a handler, and which in any other fiber. */
   readonly isDefect: (defect: unknown) => boolean
+  readonly isFiberDefect: (defect: unknown) => boolean
   /** Its result is called at the end of the run. */
   readonly beginRun?: () => () => void
 }

@@ -57,7 +57,8 @@ const effectApi: Api = {
       if (name !== "verify") return Effect.die(new TypeError(`${name} must return an Effect`))
       return Predicate.isPromiseLike(result) ? Effect.promise(() => result) : Effect.succeed(result)
     }),
-  isDefect: isEffectDefect
+  isDefect: isEffectDefect,
+  isFiberDefect: isEffectDefect
 }
 
 /**

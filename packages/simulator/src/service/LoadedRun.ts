@@ -103,7 +103,7 @@ export class LoadedRun<Id, Service> {
         const build = Layer.buildWithScope(Layer.fresh(this.#options.service), scope)
         const exit = yield* Effect.exit(Effect.provideContext(build, context))
         // The service may provide a `DistKv` of its own, which its clients must get.
-        if (Exit.isSuccess(exit)) this.#contexts.set(nodeId, Context.merge(context, exit.value))
+        if (Exit.isSuccess(exit)) this.#contexts.set(nodeId, Context.merge(context, Context.pick(DistKv)(exit.value)))
         if (Exit.isSuccess(exit) || findBugs(exit.cause, isEffectDefect).length > 0) return yield* exit
         this.#startError = describeError(Cause.squash(exit.cause))
         yield* Scope.close(scope, exit)

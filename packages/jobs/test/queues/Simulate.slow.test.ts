@@ -41,8 +41,26 @@ it("finds a job that is not idempotent, with freezes alone", () => {
   assert.throws(play(make, { seeds: 100, faults: ["pause"] }), /it ran twice/)
 })
 
-it("passes a service that catches the defect of its own fiber", () => {
-  assert.doesNotThrow(play(Effect.succeed(Effect.exit(Effect.timeout(Effect.die("caught"), 100)))))
+it.each<unknown>(["caught", new SyntaxError("caught")])("passes a service that catches its fiber's %s", (defect) => {
+  assert.doesNotThrow(play(Effect.succeed(Effect.exit(Effect.timeout(Effect.die(defect), 100)))))
+})
+
+it("gives clients the DistKv that the service provides", () => {
+  const wrap = (kv: DistKv["Service"]): DistKv["Service"] => ({ ...kv, set: (key, value) => kv.set(`t/${key}`, value) })
+  assert.doesNotThrow(() =>
+    simulate({
+      seeds: 1,
+      faultMs: 500,
+      tag: DistKv,
+      service: Layer.effect(DistKv, DistKv.use((kv) => Effect.succeed(wrap(kv)))),
+      property: () => ({ client: (kv) => kv.set("a", "b"), verify: (kv) => kv.get("t/a") })
+    })
+  )
+})
+
+it("passes a client with a loop of its own", () => {
+  const make = DistKv.use((kv) => Effect.succeed(Effect.forever(Effect.delay(Effect.ignore(kv.set("a", "b")), 500))))
+  assert.doesNotThrow(play(make))
 })
 
 it("has a clock of whole milliseconds", () => {
@@ -51,6 +69,7 @@ it("has a clock of whole milliseconds", () => {
 
 it.each<readonly [string, Make, RegExp]>([
   ["calls that all fail", Effect.succeed(Effect.fail("sold out")), /no call of a client has succeeded: 'sold out'/],
+  ["calls that only wait", Effect.succeed(Effect.never), /none has ended/],
   ["a start that always fails", Effect.fail("no settings"), /does not start on n1: 'no settings'/],
   ["a Promise in a call", Effect.succeed(Effect.promise(async () => 1)), /cannot wait for a Promise/],
   ["a Promise in a handler", withWorker(() => Effect.promise(async () => 1)), /cannot wait for a Promise/],

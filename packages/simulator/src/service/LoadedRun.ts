@@ -1,6 +1,6 @@
 /** One seed of `simulate`: random faults under load, one long fault, the aftermath, and `verify`. */
 import { DistKv } from "@distkv/core"
-import { Cause, type Context, Effect, Exit, Layer, Scope } from "effect"
+import { Cause, Context, Effect, Exit, Layer, Scope } from "effect"
 import { promiseHooks } from "node:v8"
 import type { Fault } from "../explore/Contract.ts"
 import { Adversary } from "../faults/Adversary.ts"
@@ -10,7 +10,7 @@ import { calmNetwork } from "../world/NetworkFaults.ts"
 import { SimCluster } from "../world/SimCluster.ts"
 import type { SimHost } from "../world/SimHost.ts"
 import type { SimNode } from "../world/SimNode.ts"
-import { describeError, findBugs, isEffectDefect, isProgrammingError } from "./Errors.ts"
+import { describeError, findBugs, isEffectDefect } from "./Errors.ts"
 import { Faults, pastLeaseMs } from "./Faults.ts"
 import { Moments } from "./Moments.ts"
 import { makeObservedContext, type RunningJob, writes } from "./Observation.ts"
@@ -33,7 +33,9 @@ export class LoadedRun<Id, Service> {
   readonly #contexts = new Map<string, Context.Context<DistKv>>()
   /** The mean pause between a client's calls; null once the clients have stopped. */
   #pauseMs: number | null = 20
-  #callError = "none has ended"
+  #callError: string | null = null
+  /** True once a store call has succeeded while a client's call was in progress. */
+  #hasUsedStore = false
   #startError = "it still waits"
   #hasSeenPromise = false
 
@@ -69,6 +71,8 @@ export class LoadedRun<Id, Service> {
       this.#awaitServices()
       if (isLong) cluster.exit(this.#listMembers()[0]!.id, awaitSettled(this.#jobs), 2 * patienceMs)
       this.#checkPromises()
+      // A client with a loop of its own never returns, so its store calls count instead.
+      this.hasSucceeded ||= this.#callError === null && this.#hasUsedStore
       for (const { id } of this.#listMembers()) this.#verify(id)
     } finally {
       stopWatching()
@@ -76,7 +80,7 @@ export class LoadedRun<Id, Service> {
   }
 
   failWithoutSuccess(): void {
-    this.#fail(`was never tested, since no call of a client has succeeded: ${this.#callError}`)
+    this.#fail(`was never tested, since no call of a client has succeeded: ${this.#callError ?? "none has ended"}`)
   }
 
   /** A start that fails is tried again, as a platform would restart its process. */
@@ -90,15 +94,16 @@ export class LoadedRun<Id, Service> {
         jobs: this.#jobs,
         isDefect: isEffectDefect,
         // A parent may catch the defect of its fiber, and such programs have always passed.
-        isFiberDefect: isProgrammingError,
+        isFiberDefect: () => false,
         onBug: (error) => this.#violate(nodeId, Cause.die(error)),
-        tell: () => () => {}
+        tell: () => (_, isOk) => void (this.#hasUsedStore ||= isOk && this.#calls.size > 0)
       }, kv)
-      this.#contexts.set(nodeId, context)
       while (true) {
         const scope = yield* Scope.fork(yield* Effect.scope)
         const build = Layer.buildWithScope(Layer.fresh(this.#options.service), scope)
         const exit = yield* Effect.exit(Effect.provideContext(build, context))
+        // The service may provide a `DistKv` of its own, which its clients must get.
+        if (Exit.isSuccess(exit)) this.#contexts.set(nodeId, Context.merge(context, Context.pick(DistKv)(exit.value)))
         if (Exit.isSuccess(exit) || findBugs(exit.cause, isEffectDefect).length > 0) return yield* exit
         this.#startError = describeError(Cause.squash(exit.cause))
         yield* Scope.close(scope, exit)

@@ -126,11 +126,22 @@ it.each<readonly [string, (kv: DistKv, body: () => number) => Promise<unknown>]>
   ["an update", (kv, body) => kv.collection<number>("c/").update("a", body, { initial: 0 })]
 ])("fails for a TypeError in %s only if nothing catches it", async (_, run) => {
   const body = (): number => {
-    throw new TypeError("fetch failed")
+    throw new TypeError("order is not iterable")
   }
   await playOnce((kv) => run(kv, body).catch(() => 0))
   expect((await catchFailure(playOnce((kv) => run(kv, body)))).reason).toBe("defect")
   expect((await catchFailure(playOnce((kv) => void run(kv, body)))).reason).toBe("defect")
+})
+
+it("retries a job whose fake fails as fetch does", async () => {
+  let attempts = 0
+  await playOnce((kv) => {
+    kv.queue("q").work(() => {
+      if (++attempts === 1) throw new TypeError("fetch failed")
+    })
+    return kv.queue("q").add(1)
+  })
+  expect(attempts).toBeGreaterThan(1)
 })
 
 describe("a run fails", () => {

@@ -38,8 +38,12 @@ export const isOutage = (error: unknown): boolean => listCauses(error).some((one
 const isAssertion = (error: unknown): boolean =>
   nameError(error).endsWith("AssertionError") || Predicate.hasProperty(error, "matcherResult")
 
-/** Promises have no defects of their own kind. These are the errors that JavaScript throws for wrong code. */
-export const isProgrammingError = (error: unknown): boolean => languageErrors.has(nameError(error))
+/**
+ * Promises have no defects of their own kind. These are the errors that JavaScript throws for wrong code. A network
+ * error of `fetch` is a `TypeError` too, and a fake may imitate it.
+ */
+export const isProgrammingError = (error: unknown): boolean =>
+  languageErrors.has(nameError(error)) && readText(error, "message") !== "fetch failed"
 
 /** `Effect.orDie` makes a defect of an outage, which is still no bug. So does Effect's cluster when a shard moves. */
 export const isEffectDefect = (defect: unknown): boolean =>

@@ -9,6 +9,7 @@ import { Config, Effect } from "effect"
 import { existsSync } from "node:fs"
 import { connect } from "node:net"
 import { join, resolve } from "node:path"
+import { operatorFiles } from "../access/OperatorFiles.ts"
 import { type DotEnv, readDotEnv } from "../options/DotEnv.ts"
 import { isUnmarkedStore } from "../options/DotEnvMark.ts"
 import { isNodeAt } from "./Credentials.ts"
@@ -101,7 +102,10 @@ export const findRunningNode = Effect.fnUntraced(function*(
   const directory = resolve(folder, named ?? defaultDataDir)
   if (readHolder(directory) === null) return undefined
   // A node without HTTP leaves the address of an earlier start in its directory.
-  if ((yield* findLocalSocket(directory)) === null && (yield* isNodeAt(directory, defaultUrl))) return undefined
+  if ((yield* findLocalSocket(directory)) === null) {
+    // Without an address, the node is still starting, or is one of `DistKvLayer`, which no command can call.
+    if (!has(directory, operatorFiles.url) || (yield* isNodeAt(directory, defaultUrl))) return undefined
+  }
   const node = `the node in ${directory}${named === undefined ? "" : ` (${variable}${file ? ` in ${file.path}` : ""})`}`
   if (yield* isRefused(defaultUrl)) return yield* Effect.as(notice(`calling ${node}`), directory)
   yield* notice(`calling ${defaultUrl}, and not ${node}. For that node, add --data-dir ${shellWord(directory)}`)

@@ -2,6 +2,7 @@
  * Commands without `--data-dir` find the directory of `run`, and the commands that start nodes name unused settings.
  */
 import { drawPort } from "@distkv/harness"
+import { LmdbStorage } from "@distkv/storage-lmdb"
 import { ConfigProvider, Effect } from "effect"
 import { once } from "node:events"
 import { createServer } from "node:net"
@@ -50,6 +51,15 @@ describe.runIf(process.platform === "linux")("a project with .env", { timeout: 3
     onTestFinished(() => void other.close())
     await once(other, "listening")
     expect(await find(project.folder)).toEqual([undefined, expect.stringContaining(`add --data-dir ${data}`)])
+  })
+
+  it("keeps the default address beside a node that has neither a socket nor HTTP", async () => {
+    const { folder } = new Project()
+    const found = await findRunningNode(`http://127.0.0.1:${await drawPort()}`, folder).pipe(
+      Effect.provide(LmdbStorage.layer({ directory: join(folder, "raft") })),
+      Effect.runPromise
+    )
+    expect(found).toBeUndefined()
   })
 
   it("is told of each setting that run or start does not use, once and without its value", async () => {

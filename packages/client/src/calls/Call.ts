@@ -74,7 +74,7 @@ interface Signatures {
   transferLeadership: [[to: string | undefined], CallOptions, { readonly leader: NodeId; readonly term: Term }]
 }
 
-export type DetailsTopic = "calls" | "redis"
+export type DetailsTopic = "calls" | "redis" | "status"
 
 /** What a node adds to its metrics for a dashboard that asks for it. */
 export interface NodeDetails {
@@ -82,6 +82,8 @@ export interface NodeDetails {
   readonly calls?: { readonly read: ReadonlyArray<number>; readonly write: ReadonlyArray<number> } | undefined
   /** The details of Redis' owner. */
   readonly redis?: unknown
+  /** Its status with the leader's report. Neither 0.6.0 nor HTTP, whose plain status has that report, gives it. */
+  readonly status?: Status | undefined
 }
 
 export type CallName = keyof Signatures

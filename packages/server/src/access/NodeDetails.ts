@@ -1,7 +1,7 @@
 /** What the dashboard shows of a node beyond its status and metrics, without the names that a caller must not see. */
 import { findRemoteDetails, type NodeDetails } from "@distkv/client/internal"
 import type { DistKv, Shutdown } from "@distkv/core"
-import type { Backend } from "@distkv/core/internal"
+import { type Backend, findCurrent } from "@distkv/core/internal"
 import type { RedisDetails } from "@distkv/redis/internal"
 import { Effect, type Scope } from "effect"
 
@@ -40,7 +40,7 @@ export const readRedisDetails = Effect.fnUntraced(function*(
   const { redis } = yield* kv.status
   // Version 0.5.0 has neither findings nor details.
   if (redis?.findings === undefined) return null
-  const askRemote = findRemoteDetails(kv)
+  const askRemote = findRemoteDetails(findCurrent(kv))
   const details = askRemote === undefined
     ? yield* readers.get(redis.url) ?? Effect.succeed(null)
     : (yield* askRemote("redis")).redis as RedisDetails | null | undefined ?? null

@@ -64,6 +64,7 @@ const forked = <A, O>(
 const readMetrics = Effect.fnUntraced(function*(backend: Backend, [topic]: Args<"metrics">) {
   const metrics = yield* backend.kv.metrics
   if (topic === "calls") return { ...metrics, calls: listCallBuckets(backend) }
+  if (topic === "status") return { ...metrics, status: yield* backend.status }
   if (topic !== "redis") return metrics
   return { ...metrics, redis: yield* readRedisDetails(backend.kv, { showsNames: yield* maySeeAllKeys(backend.kv) }) }
 })

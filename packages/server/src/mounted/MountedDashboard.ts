@@ -2,9 +2,9 @@
  * The dashboard as a handler in an application's own server. It ignores the path: the page calls its own URL, and names
  * the route in the parameter `api`. So it works wherever it is mounted. It keeps no state, so any replica can answer.
  */
-import { defect, problemOf } from "@distkv/client/internal"
-import { type DistKv, Forbidden, type ServiceError, Shutdown } from "@distkv/core"
-import { backendFor, findNodeCalls } from "@distkv/core/internal"
+import { defect, findRemoteDetails, problemOf } from "@distkv/client/internal"
+import { type DistKv, Forbidden, type ServiceError, Shutdown, type Status } from "@distkv/core"
+import { backendFor, findCurrent, findNodeCalls } from "@distkv/core/internal"
 import { Effect, Scope } from "effect"
 import { jobCalls } from "../http/inspection/JobCalls.ts"
 import { jobRoutes } from "../http/inspection/JobRoutes.ts"
@@ -39,6 +39,14 @@ const answerCounters = Effect.fnUntraced(function*(kv: DistKv["Service"]): Effec
   return yield* counters({ kv, backend, metrics: new RequestMetrics(), view: new NodeView(() => status) })
 })
 
+/** A follower's plain status lacks the leader's report, which the page would show as a problem. */
+const readFullStatus = Effect.fnUntraced(function*(kv: DistKv["Service"]): Effect.fn.Return<Status, ServiceError> {
+  const status = yield* (findNodeCalls(kv)?.status ?? kv.status)
+  const askRemote = findRemoteDetails(findCurrent(kv))
+  if (askRemote === undefined || status.leader === null || status.failureTolerance !== null) return status
+  return (yield* askRemote("status")).status ?? status
+})
+
 const serve = Effect.fnUntraced(function*(
   kv: DistKv["Service"],
   keyRoutes: Effect.Effect<ServeKeys>,
@@ -63,8 +71,7 @@ const serve = Effect.fnUntraced(function*(
     )
   }
   if (path === "/v1/cluster") {
-    // A follower's plain status lacks the leader's report, which the page would show as a problem.
-    const status = yield* (findNodeCalls(kv)?.status ?? kv.status)
+    const status = yield* readFullStatus(kv)
     return toReply(jsonAnswer(encodeCluster(clusterJson(status, null)), ""))
   }
   if (path === "/dashboard/counters") return toReply(yield* answerCounters(kv))

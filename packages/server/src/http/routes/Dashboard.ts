@@ -1,7 +1,7 @@
 /** The dashboard's page, and the data that only it needs. */
 import { defect, findRemoteDetails, type NodeDetails } from "@distkv/client/internal"
 import type { NodeMetrics, ServiceError } from "@distkv/core"
-import { bucketBounds } from "@distkv/core/internal"
+import { bucketBounds, findCurrent } from "@distkv/core/internal"
 import type { RedisDetails } from "@distkv/redis/internal"
 import { Effect } from "effect"
 import { listCallBuckets, maySeeAllKeys, readRedisDetails } from "../../access/NodeDetails.ts"
@@ -31,7 +31,8 @@ const readWithCalls = (
   backend: Serving["backend"],
   kv: Serving["kv"]
 ): Effect.Effect<NodeMetrics & NodeDetails, ServiceError> =>
-  findRemoteDetails(kv)?.("calls") ?? Effect.map(kv.metrics, (node) => ({ ...node, calls: listCallBuckets(backend) }))
+  findRemoteDetails(findCurrent(kv))?.("calls") ??
+    Effect.map(kv.metrics, (node) => ({ ...node, calls: listCallBuckets(backend) }))
 
 export const counters = (
   { backend, kv, metrics, view }: Pick<Serving, "backend" | "kv" | "metrics" | "view">

@@ -43,6 +43,17 @@ it.for(listSeeds(isFull ? 100 : 4))("seed %i: the owner's stalled disk holds up 
   assert.strictEqual(cluster.awaitOwner(), owner)
 })
 
+it.for([3, 5])("a stall that begins during a checkpoint costs %i replicas no election timeout (I208)", (nodes) => {
+  const { cluster, owner, sim } = beginCluster({ seed: 12, settings, nodes })
+  sim.run(3000)
+  sim.node(owner).disk.stateDevice.hang()
+  for (let i = 0; i < 150; i++) cluster.store(owner, (kv) => kv.set(`k${i}`, "v"))
+  sim.run(1100)
+  stall(cluster, owner)
+  assert.isBelow(count(cluster, sim.ids, 5000), 1300)
+  assert.notInclude(readOwners(cluster), owner)
+})
+
 it("an idle owner that cannot store its resignation holds up no client either (I208)", () => {
   const { cluster, other, owner, sim } = beginCluster({ settings })
   count(cluster, sim.ids, 300)

@@ -306,7 +306,7 @@ export class Leader implements Leadership, RoleBehaviour {
       this.space.holdsWrites || this.leases.holdsCalls || this.log.intake.isSpent || this.disks.holdsWrites
   }
 
-  /** This node has lost its vote by a committed change. */
+  /** Steps down and names a successor: this node has lost its vote by a committed change, or its disk is stuck. */
   private resign(): void {
     this.reads.endLease()
     this.transfer.tellBest()
@@ -315,7 +315,8 @@ export class Leader implements Leadership, RoleBehaviour {
 
   private beat(skippedMs: number): void {
     const { node } = this
-    if (!this.health.beat(skippedMs)) return node.turn.become("Follower")
+    // With a quorum, the reason is a stuck disk, and a successor need not wait for its election timeout.
+    if (!this.health.beat(skippedMs)) return this.health.hasLostQuorum() ? node.turn.become("Follower") : this.resign()
     node.heardCommit(node.commit)
     this.replication.beat()
     this.beatPace.beat()

@@ -166,7 +166,7 @@ export class LeaderHealth {
   /** Under overload, replicas with equal limits are all short of CPU time, and none would lead better. */
   private readonly hasCpuTime = (id: NodeId): boolean => this.promotion.reports.get(id)?.starved !== true
 
-  private hasLostQuorum(): boolean {
+  hasLostQuorum(): boolean {
     return this.node.now >= this.graceUntil && !isQuorum(this.node.membership, this.isLive)
   }
 

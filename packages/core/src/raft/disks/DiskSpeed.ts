@@ -68,6 +68,8 @@ export class DiskSpeed {
 
   /** False if the log's syncs suggest a slow disk, on which more changes would make the next checkpoint too long. */
   get mayPostponeCheckpoint(): boolean {
+    // Only the next checkpoint can show that it was a single stall. Until then, the leader may slow writes down.
+    if (this.isSlow) return false
     return this.syncMs < Math.max(slowSyncMs, 2 * this.harmlessSyncMs) || this.size * this.syncMs < targetWaitMs
   }
 

@@ -45,6 +45,20 @@ describe("throttled disks", () => {
     assert.isAtMost(load.cluster.call("n1", metrics).checkpoints - before, 4)
   })
 
+  it("are soon told apart from a follower's disk that has stalled once", () => {
+    const load = new DiskLoad(2)
+    const { logDevice, stateDevice } = load.cluster.node(followersOf(load.cluster)[0]!).disk
+    stateDevice.hang()
+    load.write(50, 10.5)
+    logDevice.hang()
+    load.write(50, 1.5)
+    for (const device of [logDevice, stateDevice]) device.resume()
+    load.write(50, 2, { timeout: 1000 })
+    const tally = load.write(50, 3, { timeout: 1000 })
+    load.cluster.run(2000)
+    assert.deepStrictEqual(tally, { success: 150 })
+  })
+
   it("delete keys that expire together in small checkpoints (I204)", () => {
     const load = new DiskLoad(1)
     load.write(3000, 1, { ttl: 20_000 })

@@ -14,8 +14,12 @@ import type { NodeState } from "../roles/NodeState.ts"
 import { targetWaitMs } from "../rules/CheckpointLimit.ts"
 import { isQuorum } from "../rules/Quorum.ts"
 
-/** A write is refused when it has only this long left, because its commit may have to wait for several checkpoints. */
-const marginMs = 4 * targetWaitMs
+/**
+ * A write is refused when it has only this long left, because its commit may have to wait for several checkpoints. The
+ * margin grows to this while the slowdown lasts, so that a brief one does not refuse all writes with short timeouts.
+ */
+const maxMarginMs = 6 * targetWaitMs
+const retryAfterMs = 4 * targetWaitMs
 /** Writes count as slowed until none has waited for this long. */
 const calmMs = 5000
 /** The rate by trial is at least this many entries per millisecond, and doubles within this time. */
@@ -90,11 +94,12 @@ export class DiskPacing {
 
   private refuseLate(): void {
     const { id, now, writes } = this.node
+    const marginMs = Math.min(maxMarginMs, targetWaitMs + now - (this.slowedSince ?? now))
     const whose = this.rate === Number.POSITIVE_INFINITY ? `the disk of ${id} does` : "the followers' disks do"
     const message = `${whose} not keep up with the writes; try again later, write less, or use disks with more IOPS`
     for (const write of writes.waiting) {
       if (write.phase !== "Parked" || write.isInDoubt || write.deadline - now > marginMs) continue
-      writes.refuse(write, new Overloaded({ message, retryAfterMs: marginMs }))
+      writes.refuse(write, new Overloaded({ message, retryAfterMs }))
     }
   }
 }

@@ -59,6 +59,28 @@ describe("throttled disks", () => {
     assert.deepStrictEqual(tally, { success: 150 })
   })
 
+  it("leave a write that has waited enough time for a commit of over two seconds (I205)", () => {
+    const load = new DiskLoad(1)
+    load.throttle(120)
+    const tally = load.write(200, 15)
+    const { logDevice } = load.cluster.node("n1").disk
+    logDevice.hang()
+    load.cluster.run(2000)
+    logDevice.resume()
+    load.cluster.run(6000)
+    assert.hasAllKeys(tally, ["success", "Overloaded"])
+  })
+
+  it("are told apart from a stall of a second, which refuses no write that can outlast it", () => {
+    const load = new DiskLoad(1)
+    const { logDevice } = load.cluster.node("n1").disk
+    logDevice.hang()
+    const tally = load.write(50, 1.2, { timeout: 2000 })
+    logDevice.resume()
+    load.cluster.run(2000)
+    assert.deepStrictEqual(tally, { success: 60 })
+  })
+
   it("delete keys that expire together in small checkpoints (I204)", () => {
     const load = new DiskLoad(1)
     load.write(3000, 1, { ttl: 20_000 })

@@ -99,7 +99,7 @@ export { defaultDataDir, environmentName, readSettings } from "./NamedSettings.t
 export { MakeBackup, type NoteFile } from "./node/BackupHook.ts"
 export * as Offline from "./node/Offline.ts"
 export { isOutdated } from "./node/OutdatedData.ts"
-export { StorageOptions, TransportOptions } from "./node/PortOptions.ts"
+export { AnnounceClose, StorageOptions, TransportOptions } from "./node/PortOptions.ts"
 export { findTickDelay, sleepUntilTick } from "./node/Ticks.ts"
 export type { ExpiringKey, ExpiryIndex, ExpiryPlace } from "./ports/ExpiryIndex.ts"
 export { type LaneReceiver, MemberLanes, type TakeLane } from "./ports/MemberLanes.ts"

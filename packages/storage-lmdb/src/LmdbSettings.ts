@@ -67,6 +67,9 @@ const codeSettings = {
   commitTimeout: Setting.duration({ minimum: 1, maximum: maxTimerMs, default: "5 minutes" })
 }
 
+/** The default of `commitTimeout`. Platforms do not wait that long for a closing node, so it then shrinks. */
+export const defaultCommitTimeoutMs = 300_000
+
 const settingsTable = { ...lmdbSettings, ...codeSettings }
 
 /** The options of `LmdbStorage.layer`. */

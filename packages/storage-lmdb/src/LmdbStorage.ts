@@ -7,7 +7,7 @@
  */
 import type { StartError, StorageFailed } from "@distkv/core"
 import { InvalidRequest, LogStore, StateStore } from "@distkv/core"
-import { sleepUntilTick, StorageOptions } from "@distkv/core/internal"
+import { AnnounceClose, sleepUntilTick, StorageOptions } from "@distkv/core/internal"
 import { checkDirectory, removeLeftovers } from "@distkv/files"
 import { holdFileThreads, makeDataDirectory } from "@distkv/files/internal"
 import type { Config, Scope } from "effect"
@@ -27,7 +27,7 @@ import { type EnvironmentOptions, openEnvironment, prepareFiles } from "./lmdb/E
 import { requireLmdb } from "./lmdb/Library.ts"
 import { MetaRows } from "./lmdb/MetaRows.ts"
 import type { LmdbSettings, Resolved } from "./LmdbSettings.ts"
-import { resolveSettings, settingsConfig } from "./LmdbSettings.ts"
+import { defaultCommitTimeoutMs, resolveSettings, settingsConfig } from "./LmdbSettings.ts"
 import { LmdbState } from "./LmdbState.ts"
 import { LmdbLog } from "./log/LmdbLog.ts"
 import type { LogBackend } from "./log/LogBackend.ts"
@@ -76,7 +76,10 @@ export const defragment = (given: LmdbSettings): Effect.Effect<Defragmented, Sta
     }
     const lock = settings.lock ?? (yield* takeDirectory(directory))
     const { usedBytes } = yield* Effect.scoped(
-      Effect.flatMap(openStores({ ...settings, lock }), (stores) => Context.get(stores, StateStore).space!)
+      Effect.flatMap(
+        openStores({ ...settings, lock }, new FailStop()),
+        (stores) => Context.get(stores, StateStore).space!
+      )
     )
     const disk = yield* Disk
     return yield* Effect.uninterruptible(started(
@@ -93,12 +96,19 @@ const openForNode = Effect.fnUntraced(
     if (lock === undefined && !existing && isPartlyAside(directory)) {
       yield* setAside({ directory, markFile, others: [] })
     }
-    return Context.add(yield* openStores(settings), StorageOptions, { ...given, directory })
+    const failStop = new FailStop()
+    const stores = Context.add(yield* openStores(settings, failStop), StorageOptions, { ...given, directory })
+    return Context.add(stores, AnnounceClose, (): void => {
+      failStop.isHurried = settings.commitTimeoutMs === defaultCommitTimeoutMs
+    })
   }
 )
 
 const openStores = Effect.fnUntraced(
-  function*(settings: Resolved): Effect.fn.Return<Context.Context<LogStore | StateStore>, StartError, Scope.Scope> {
+  function*(
+    settings: Resolved,
+    failStop: FailStop
+  ): Effect.fn.Return<Context.Context<LogStore | StateStore>, StartError, Scope.Scope> {
     const disk = yield* Disk
     yield* requireSync
     yield* requireLmdb
@@ -108,7 +118,6 @@ const openStores = Effect.fnUntraced(
       () => settings.existing ? checkDirectory(settings.directory) : makeDataDirectory(settings.directory)
     )
     const lock = settings.lock ?? (yield* takeDirectory(settings.directory))
-    const failStop = new FailStop()
     const shared = { disk, failStop, commitTimeoutMs: settings.commitTimeoutMs, abandoned: lock.keep }
     const run = Effect.runForkWith(yield* Effect.context())
     const warn = (message: string): void => void run(Effect.logWarning(message))

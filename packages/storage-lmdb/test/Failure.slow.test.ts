@@ -1,9 +1,10 @@
-import { isToBeReplaced, StorageFailed } from "@distkv/core"
+import { DistKv, DistKvLayer, isToBeReplaced, MemoryTransport, StorageFailed } from "@distkv/core"
 import { untrustedData } from "@distkv/core/internal"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Exit } from "effect"
+import { Effect, Exit, Layer } from "effect"
 import { stat } from "node:fs/promises"
 import { statfs } from "node:fs/promises"
+import { LmdbStorage } from "../src/index.ts"
 import type { DiskFunctions } from "../src/io/Disk.ts"
 import { computeFreeBytes, Disk, realDisk } from "../src/io/Disk.ts"
 import { FailStop, storageFailed } from "../src/io/Failure.ts"
@@ -95,6 +96,23 @@ describe("a commit that fails", () => {
 })
 
 describe("a commit that hangs", () => {
+  it.live("does not hold up a closing node for the five minutes of the default timeout", () =>
+    Effect.gen(function*() {
+      const disk = faultyDisk(() => new Promise(() => {}))
+      const directory = yield* temporaryDirectory
+      const node = DistKvLayer({ start: "bootstrap" }).pipe(
+        Layer.provide([MemoryTransport.layerAlone, LmdbStorage.layer({ directory })]),
+        Layer.provide(Layer.succeed(Disk, disk.functions))
+      )
+      const error = yield* Effect.gen(function*() {
+        const kv = yield* DistKv
+        yield* kv.set("k", "durable")
+        disk.failing = true
+        return yield* Effect.flip(kv.set("k", "stalled", { timeout: 200 }))
+      }).pipe(Effect.provide(node))
+      assert.strictEqual(error._tag, "OutcomeUnknown")
+    }), 60_000)
+
   // scenario: D04
   it.live("fails after its timeout, stops the node, and does not block the close", () =>
     Effect.gen(function*() {

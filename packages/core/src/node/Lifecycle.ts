@@ -8,6 +8,7 @@ import type { NodeMessage } from "../raft/roles/NodeMessage.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Assembly } from "./Assembly.ts"
 import type { Checkpointer } from "./Checkpointer.ts"
+import { AnnounceClose } from "./PortOptions.ts"
 
 export interface Lifecycle {
   readonly inbox: Queue.Queue<NodeMessage>
@@ -39,6 +40,7 @@ interface Startable extends Lifecycle {
 export const make: Effect.Effect<Startable> = Effect.gen(function*() {
   const inbox = yield* Queue.unbounded<NodeMessage>()
   const stopped = yield* Deferred.make<void, StorageFailed>()
+  const announceClose = yield* AnnounceClose
   let refusal: Shutdown | StorageFailed | null = null
   let closing = false
   // After the node has stopped, nothing reads its inbox, although its transport may still be open.
@@ -73,6 +75,7 @@ export const make: Effect.Effect<Startable> = Effect.gen(function*() {
     yield* Effect.addFinalizer(() =>
       Effect.gen(function*() {
         closing = true
+        announceClose?.()
         if (refusal === null) yield* close(node.state, offer, checkpointer.last(() => refusal !== null))
         stop(node, new Shutdown())
       })

@@ -10,6 +10,12 @@ export const StorageOptions = Context.Reference<{ readonly directory: string } |
   { defaultValue: () => null }
 )
 
+/** Tells `LmdbStorage` that its node has begun to close. Its own finalizers run only after the node's last commit. */
+export const AnnounceClose = Context.Reference<(() => void) | null>(
+  "@distkv/core/AnnounceClose",
+  { defaultValue: () => null }
+)
+
 /** Those of `SshTransport`, with any secret redacted. Null on another transport. */
 export const TransportOptions = Context.Reference<{ readonly cluster?: string | undefined } | null>(
   "@distkv/core/TransportOptions",

@@ -6,11 +6,14 @@ import type { FailStop } from "./Failure.ts"
 import { describeCause } from "./Failure.ts"
 
 /**
- * Number of checks within a commit's timeout. A single timer would fire immediately after the process had been
+ * Fewest checks within a commit's timeout. A single timer would fire immediately after the process had been
  * suspended for that long, before the event loop could deliver the completed commit. Each check takes a turn of that
  * loop, and there are more of them than any commit needs turns, so a host that blocks every turn stops no node either.
  */
 const checksPerTimeout = 100
+/** While a node closes, each check counts this many times. So the default timeout holds it up for about 10 s. */
+const hurriedWeight = 30
+const longestCheckMs = 100
 
 /** Resolves when the commit does; rejects with `StorageFailed`. `name` is the environment's name in messages. */
 export const watched = async (
@@ -20,12 +23,14 @@ export const watched = async (
   failStop: FailStop
 ): Promise<void> => {
   let timer: NodeJS.Timeout | undefined
-  const checkMs = Math.ceil(commitTimeoutMs / checksPerTimeout)
+  const checkMs = Math.min(longestCheckMs, Math.ceil(commitTimeoutMs / checksPerTimeout))
   let checks = 0
   const stuck = new Promise<never>((_, reject) => {
     timer = setInterval(() => {
-      if (++checks * checkMs < commitTimeoutMs) return
-      reject(failStop.fail(`a commit to the ${name} has taken more than ${commitTimeoutMs} ms: the disk is stuck`))
+      checks += failStop.isHurried ? hurriedWeight : 1
+      if (checks * checkMs < commitTimeoutMs) return
+      const time = failStop.isHurried ? "too long for a closing node" : `more than ${commitTimeoutMs} ms`
+      reject(failStop.fail(`a commit to the ${name} has taken ${time}: the disk is stuck`))
     }, checkMs).unref()
   })
   try {

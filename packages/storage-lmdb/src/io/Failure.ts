@@ -70,6 +70,8 @@ export const cancellable = <A, E>(
  * that failed to sync may report success the next time without having stored the data.
  */
 export class FailStop {
+  /** True once a closing node waits for the commits, which then get less time (`CommitWatch.ts`). */
+  isHurried = false
   private first: StorageFailed | null = null
 
   get failure(): StorageFailed | null {

@@ -1,6 +1,6 @@
 import { DistKv, DistKvLayer, isToBeReplaced, MemoryTransport, StorageFailed } from "@distkv/core"
 import { untrustedData } from "@distkv/core/internal"
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect, Exit, Layer } from "effect"
 import { stat } from "node:fs/promises"
 import { statfs } from "node:fs/promises"
@@ -137,10 +137,14 @@ describe("a commit that hangs", () => {
 describe("a commit of many changes to a slow disk", () => {
   it.live("gets more time than a small one, and does not stop the node", () =>
     Effect.gen(function*() {
+      vi.useFakeTimers({ toFake: ["setInterval", "clearInterval"] })
+      yield* Effect.addFinalizer(() => Effect.sync(() => vi.useRealTimers()))
       const functions: DiskFunctions = {
         ...realDisk,
         commit: async (run) => {
-          if (slow) await new Promise((resolve) => setTimeout(resolve, 400))
+          // The watch begins after this call, and no other time passes for it.
+          await Promise.resolve()
+          if (slow) vi.advanceTimersByTime(400)
           await run()
         }
       }
@@ -148,6 +152,7 @@ describe("a commit of many changes to a slow disk", () => {
       const { state } = yield* used(yield* temporaryDirectory, { commitTimeout: 200 }).pipe(
         Effect.provideService(Disk, functions)
       )
+      // A write of the mark that is under way has a longer timeout than both delays together.
       slow = true
       yield* state.checkpoint(aCheckpoint(1, 4, 3000))
       yield* expectFailure(state.checkpoint(aCheckpoint(1, 5, 2)), /commit to the state has taken more than 20\d ms/)

@@ -96,6 +96,17 @@ export class Service {
     }, 200)
   }
 
+  /** A replica serves before it has its vote back, and until then the loss of another one can end the quorum. */
+  async awaitVoters(): Promise<void> {
+    for (const { name, storeUrl } of this.replicas) {
+      await until(`${name} knows three voters`, stallMs, async () => {
+        const response = await fetch(`${storeUrl}/v1/cluster`)
+        const { members } = await response.json() as { readonly members: ReadonlyArray<{ readonly standing: string }> }
+        return members.filter(({ standing }) => standing === "voter").length === all.length || undefined
+      }, 200)
+    }
+  }
+
   /** Adds jobs through these clients. No call may fail, and each job has one attempt. */
   async add(count: number, clients: ReadonlyArray<Redis> = this.clients, delay: number = 0): Promise<void> {
     let left = count

@@ -101,6 +101,7 @@ class Upgrade {
   }
 
   async #killOwner(): Promise<void> {
+    await this.#service.awaitVoters()
     const owner = await this.#service.findOwner()
     const isMixed = this.#versions.includes(this.#oldRelease)
     await this.#underJobs(async () => {

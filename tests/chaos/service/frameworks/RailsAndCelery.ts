@@ -75,7 +75,7 @@ export const crashUnderFrameworks = async (project: string): Promise<ReadonlyArr
   const play = async (): Promise<void> => {
     await Promise.all(service.urls.map((_, i) => messages.connect(i)))
     for (const kind of kinds) {
-      await Promise.all([messages.awaitProgress(), sleep(3000)])
+      await Promise.all([messages.awaitProgress(), service.awaitVoters(), sleep(3000)])
       const owner = await service.findOwner()
       const replica = service.replicas[owner]!
       const child = replica.child!

@@ -1,7 +1,7 @@
 /**
  * Debian's Rails and Celery under `distkv run`, through kills and freezes of the owner. The others must notice nothing.
  */
-import { end, Violation } from "@distkv/harness"
+import { end, until, Violation } from "@distkv/harness"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
@@ -90,6 +90,12 @@ export const crashUnderFrameworks = async (project: string): Promise<ReadonlyArr
         }
         await end(child)
       })
+      // Rails outlives `run` for a moment, and its answer would count as that of the next start.
+      await until(
+        "its Rails has ended",
+        stallMs,
+        () => fetch(`${replica.url}/health`).then(() => undefined, () => true)
+      )
       await service.launch(owner)
       await messages.connect(owner)
       fault.to = Date.now()

@@ -30,7 +30,12 @@ export const restoredKeys = (
 
 export const backupOf = (world: BucketWorld, id = leaderOf(world)): BackupStatus => world.replicas.status(id)!.backup!
 
-export const wallClock = ({ replicas }: BucketWorld): number => replicas.world.root.clock.currentTimeMillisUnsafe()
+/** Returns this millisecond and lets it pass, since a restore to it would include the writes that follow within it. */
+export const wallClock = ({ replicas }: BucketWorld): number => {
+  const now = replicas.world.root.clock.currentTimeMillisUnsafe()
+  replicas.run(1)
+  return now
+}
 
 export const isServed = ({ replicas }: BucketWorld, ...call: Parameters<BucketWorld["replicas"]["exit"]>): boolean =>
   Exit.isSuccess(replicas.exit(...call))

@@ -32,11 +32,15 @@ import { ReadRedisStatus } from "./service/backend/ReadRedisStatus.ts"
 import { awaitsJoin } from "./service/NotJoined.ts"
 import * as Service from "./service/Service.ts"
 
+/** How long a node waits for a stalled disk if `commitTimeout` is not set. Most stalls of cloud volumes end sooner. */
+const longestStall = Duration.minutes(5)
+
 const make = Effect.fnUntraced(function*(
   input: SettingsInput
 ): Effect.fn.Return<DistKv["Service"], StartError, Scope.Scope | Transport | LogStore | StateStore> {
   const skipsBeats = (input.heartbeat ?? null) === null
-  const settings = { ...(yield* checkSettings(input)), countDowntime: input.countDowntime === true, skipsBeats }
+  const checked = yield* checkSettings({ ...input, commitTimeout: input.commitTimeout ?? longestStall })
+  const settings = { ...checked, countDowntime: input.countDowntime === true, skipsBeats }
   const known = { ...nodeSettings, ...replicaSettings, ...platformSettings, ...backupSettings, limits: true }
   yield* warnOfUnknownOptions("settings", input, { ...known, ...clockSettings })
   yield* warnOfUnknownOptions("settings.limits", input.limits, limitSettings)

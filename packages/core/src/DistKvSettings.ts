@@ -142,8 +142,11 @@ export const nodeSettings = {
    * same pages more often, which slows down writes to many keys by up to an eighth.
    */
   checkpointBytes: Setting.bytes(8 * MiB),
-  /** The node stops if a log commit takes longer. If the store has its own limit, the lower one applies. */
-  commitTimeout: Setting.duration({ minimum: "100 millis", maximum: "10 minutes", default: "5 minutes" })
+  /**
+   * The node stops if a log commit takes longer. Unless you set it, that holds only while a node on LMDB closes, and a
+   * running node waits five minutes. If the store has its own limit, the lower one applies.
+   */
+  commitTimeout: Setting.duration({ minimum: "100 millis", maximum: "10 minutes", default: "10 seconds" })
 }
 
 /** The most voters that replicas can be told to keep. */

@@ -96,7 +96,7 @@ describe("settings", () => {
         clockDrift: null,
         checkpointInterval: 1000,
         checkpointBytes: 8_388_608,
-        commitTimeout: 300_000,
+        commitTimeout: 10_000,
         limits: Core.defaultLimits
       })
       assert.deepStrictEqual(Object.values(Core.defaultLimits), [

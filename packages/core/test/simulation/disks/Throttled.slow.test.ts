@@ -47,7 +47,7 @@ describe("throttled disks", () => {
 
   it("are soon told apart from a follower's disk that has stalled once", () => {
     const load = new DiskLoad(2)
-    const { logDevice, stateDevice } = load.cluster.node(followersOf(load.cluster)[0]!).disk
+    const { logDevice, stateDevice } = load.cluster.node(followersOf(load.cluster)[0]).disk
     stateDevice.hang()
     load.write(50, 10.5)
     logDevice.hang()

@@ -113,6 +113,6 @@ it.for([false, true])("a group's lag is what it has left to read, and only XDEL 
     const [group] = engine.call("XINFO GROUPS s") as [Array<string | number | null>]
     const [lag, lastId] = ["lag", "last-delivered-id"].map((name) => group[group.indexOf(name) + 1])
     const { length: left } = engine.call(`XRANGE s (${lastId} +`) as Array<unknown>
-    assert.oneOf(lag, deletes && left > 0 ? [left, null] : [left])
+    assert.oneOf(lag, deletes ? [left, null] : [left])
   }
 })

@@ -27,8 +27,9 @@ export const countNextRead = (stream: Stream, entriesRead: number, id: StreamId)
  */
 export const findLag = (stream: Stream, { entriesRead, lastId }: Group): number | null => {
   const left = stream.size - stream.countBelow(lastId + 1n)
-  if (left === 0) return 0
-  const isCounted = entriesRead !== unknownCount && !hasGapFrom(stream, lastId)
+  const hasGap = hasGapFrom(stream, lastId)
+  if (left === 0 && !hasGap) return 0
+  const isCounted = entriesRead !== unknownCount && !hasGap
   const read = isCounted ? entriesRead : countAddedUpTo(stream, lastId)
   return read === unknownCount ? null : Math.min(stream.history.added - read, left)
 }

@@ -116,3 +116,12 @@ it.for([false, true])("a group's lag is what it has left to read, and only XDEL 
     assert.oneOf(lag, deletes ? [left, null] : [left])
   }
 })
+
+it("a group's lag is unknown before a deleted entry, as with Redis", () => {
+  const engine = begin()
+  for (const id of [4, 5]) engine.call(`XADD s ${id} a b`)
+  engine.call("XREADGROUP GROUP g ann COUNT 1 STREAMS s >")
+  engine.call("XDEL s 5")
+  const [group] = engine.call("XINFO GROUPS s") as [Array<string | number | null>]
+  assert.isNull(group[group.indexOf("lag") + 1])
+})

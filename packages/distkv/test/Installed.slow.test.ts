@@ -82,10 +82,11 @@ const typeChecks = (directory: string, module: string, moduleResolution: string)
 /** Checks the types of all entry points, and answers with what two runs of the guide's example print. */
 const visits = async (directory: string, without?: string): Promise<string> => {
   fs.writeFileSync(path.join(directory, "main.ts"), guideExample())
-  const entries = fs.readdirSync(path.join(root, "packages/distkv/src")).map((file) => path.basename(file, ".ts"))
+  const entries = fs.globSync("**/*.ts", { cwd: path.join(root, "packages/distkv/src") })
+    .map((file) => file.slice(0, -".ts".length).replaceAll(path.sep, "/"))
     // Importing `register` starts a node.
     .filter((entry) => entry !== without && entry !== "register")
-  const imports = entries.map((entry) => `export * as ${entry} from "distkv${entry === "index" ? "" : `/${entry}`}"\n`)
+  const imports = entries.map((entry, i) => `export * as e${i} from "distkv${entry === "index" ? "" : `/${entry}`}"\n`)
   fs.writeFileSync(path.join(directory, "entries.ts"), imports.join(""))
   run(directory, process.execPath, ["entries.ts"])
   typeChecks(directory, "nodenext", "nodenext")

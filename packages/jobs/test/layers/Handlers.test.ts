@@ -6,6 +6,8 @@ import { TestClock } from "effect/testing"
 import { CronJob, JobQueue } from "../../src/index.ts"
 
 const hourMs = 3_600_000
+/** A fault makes these tests wait forever, and the default timeout is meant for long simulations. */
+const timeoutMs = 60_000
 
 const test = (
   name: string,
@@ -15,7 +17,7 @@ const test = (
     const spans: Array<Tracer.NativeSpan> = []
     const tracer = Tracer.make({ span: (options) => spans[spans.push(new Tracer.NativeSpan(options)) - 1]! })
     return body(spans).pipe(Effect.scoped, Effect.withTracer(tracer), Effect.provide(DistKvLayer.memory))
-  })
+  }, timeoutMs)
 
 const listLinks = (spans: ReadonlyArray<Tracer.NativeSpan>): ReadonlyArray<string> =>
   spans.filter(({ name }) => name === "distkv.job").map(({ links }) =>

@@ -26,8 +26,11 @@ export const transferByHand = (kv: DistKv): Transfer => async (...keys) => {
   }
 }
 
+/** `Isolation.Serializable`. With its default, `etcd3` never commits writes to two keys of different revisions. */
+const serializable = 1
+
 export const transferByStm = (client: Etcd3): Transfer => (from, to) =>
-  client.stm({ retries: 1000 }).transact(async (tx) => {
+  client.stm({ isolation: serializable, retries: 1000 }).transact(async (tx) => {
     const [payer, payee] = await Promise.all([tx.get(from).number(), tx.get(to).number()])
     await Promise.all([tx.put(from).value((payer ?? 0) - 1), tx.put(to).value((payee ?? 0) + 1)])
   })

@@ -1,6 +1,6 @@
 /** Three ways to move 1 between two accounts. A missing account has 0, and each way tries again after a conflict. */
 import type { DistKv, Entry } from "@distkv/promises"
-import type { Etcd3 } from "etcd3"
+import type { Etcd3, Isolation } from "etcd3"
 
 export type Transfer = (from: string, to: string) => Promise<unknown>
 
@@ -26,8 +26,8 @@ export const transferByHand = (kv: DistKv): Transfer => async (...keys) => {
   }
 }
 
-/** `Isolation.Serializable`. With its default, `etcd3` never commits writes to two keys of different revisions. */
-const serializable = 1
+/** The enum is only a type. By default, `etcd3` never commits writes to two keys of different revisions. */
+const serializable = 1 as unknown as Isolation.Serializable
 
 export const transferByStm = (client: Etcd3): Transfer => (from, to) =>
   client.stm({ isolation: serializable, retries: 1000 }).transact(async (tx) => {

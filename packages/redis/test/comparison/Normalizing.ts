@@ -32,7 +32,7 @@ const roundTimes = (reply: unknown, isIdle: boolean = false): unknown => {
   if (typeof reply !== "object" || reply === null) return reply
   if (!Array.isArray(reply)) return Object.entries(reply).map(([kind, items]) => [kind, roundTimes(items)])
   const isPending = reply.length === 4 && typeof reply[0] === "string" && typeof reply[3] === "number"
-  // The lag of Redis 7.0 includes entries that are gone. `engine/Groups.test.ts` checks ours.
+  // The lag of Redis 7.0 includes entries that are gone. So lags are compared in a test of their own.
   const items = reply.map((item, i) => reply[i - 1] === "lag" ? null : item)
   return items.map((item, i) => roundTimes(item, reply[i - 1] === "idle" || (isPending && i === 2)))
 }

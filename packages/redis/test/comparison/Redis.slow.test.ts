@@ -62,6 +62,21 @@ describe.runIf(hasRedisServer)("beside redis-server", { timeout: 180_000 }, () =
     assert.isAbove(Number(comparison.ours.call("ZCARD z", peer.id)), 0)
   })
 
+  it("a group has an equal lag as long as its stream loses no entry", async () => {
+    const [ours, theirs, random] = [new TestEngine(), await server.connect(), createRandom(1)]
+    const below = (size: number): number => Math.floor(random() * size)
+    const send = async (line: string): Promise<void> => {
+      expect([line, ours.call(line)]).toEqual([line, simplify(await theirs.call(line.split(" ")))])
+    }
+    for (let id = 1; id <= 200; id++) {
+      await send(`XADD s ${id} field value`)
+      const [group, from] = [`g${below(4)}`, ["0", "$", 1 + below(id)][below(3)]]
+      const read = `XREADGROUP GROUP ${group} reader COUNT ${1 + below(30)} STREAMS s >`
+      await send([`XGROUP CREATE s ${group} ${from}`, `XGROUP SETID s ${group} ${from}`][below(6)] ?? read)
+      await send("XINFO GROUPS s")
+    }
+  })
+
   it("each command of Redis is in the table with its arity and keys, or is listed as left out", async () => {
     const [ours, theirs] = [new TestEngine(), await server.connect()]
     const names = (await theirs.call(["COMMAND", "LIST"]) as Array<string>).filter((name) => !name.includes("|"))

@@ -6,6 +6,7 @@ const byOption =
   `${mayHaveMissed} when this replica lost the owner of the keys. To keep subscribers connected through ` +
   "a crash, set redis.closeSubscribers to false (DISTKV_REDIS_CLOSE_SUBSCRIBERS=false)"
 const byOlderOwner = `${mayHaveMissed} when this replica lost an owner that runs an older version`
+const byOlderSuccessor = `${mayHaveMissed} before it reached the new owner, which runs an older version`
 export const leftBehind: string = `${mayHaveMissed} while the others went on without this replica`
 
 export class Subscribers {
@@ -26,7 +27,8 @@ export class Subscribers {
 
   /** Returns why they are closed now, or null. An owner that gathers may still send a `Gap`. */
   takeWelcome({ givesIds = false, isGathering = false, isSeamless }: Welcome): string | null {
-    const gap = isSeamless ? null : isGathering ? this.gapAtCrash : leftBehind
+    const lateGap = givesIds ? leftBehind : byOlderSuccessor
+    const gap = isSeamless ? null : isGathering ? this.gapAtCrash : lateGap
     if (!givesIds) this.roster = null
     return gap
   }

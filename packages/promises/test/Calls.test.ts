@@ -126,6 +126,12 @@ it("arguments of the wrong kind are refused", async () => {
     [kv.deleteRange(undefined as never), /./],
     [kv.txn(undefined as never), /./],
     [kv.modify("a", undefined as never), /needs a function/],
+    [
+      kv.transaction(function*(tx) {
+        yield tx.get("a")
+      }),
+      /give it an async function/
+    ],
     [kv.withLock("a", { ttl: "5s" } as never), /withLock\(name, async/],
     [kv.whileLeader("a", Promise.resolve() as never), /must be a function/],
     [kv.live("a", { awaitReady: true } as never), /Standard Schema/],

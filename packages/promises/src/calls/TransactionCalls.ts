@@ -88,7 +88,13 @@ const toBody = <A>(
 }
 
 export const makeTransactionCall = (kv: Service, runner: Runner): DistKv["transaction"] => (f, options) =>
-  runner.call("write", options, (rest) =>
-    typeof f === "function"
-      ? runTransaction(kv, toBody(runner, f), rest)
-      : Effect.fail(invalid("transaction needs a function; for guards and operations, use txn")))
+  runner.call("write", options, (rest) => {
+    if (typeof f !== "function") {
+      return Effect.fail(invalid("transaction needs a function; for guards and operations, use txn"))
+    }
+    // Calling a generator runs none of its code, so the transaction would succeed without a write.
+    if (Object.prototype.toString.call(f).includes("Generator")) {
+      return Effect.fail(invalid("transaction cannot run a generator; give it an async function"))
+    }
+    return runTransaction(kv, toBody(runner, f), rest)
+  })

@@ -84,7 +84,13 @@ export class DiskSpeed {
   get isStalled(): boolean {
     const { node, running, stalledCommit } = this
     return (stalledCommit !== null && stalledCommit === node.parts.commitBusySince()) ||
-      (running !== null && running.ms > 6 * targetWaitMs + running.size * slowestWriteMs)
+      (running !== null && !this.isCheckpointOnTime)
+  }
+
+  /** True while the running checkpoint has taken no longer than it would on the slowest disk that works. */
+  get isCheckpointOnTime(): boolean {
+    const { running } = this
+    return running !== null && running.ms <= 6 * targetWaitMs + running.size * slowestWriteMs
   }
 
   /** For how much longer the running checkpoint may hold up the log of a slow disk. It is at most 3 s in all. */
@@ -99,6 +105,8 @@ export class DiskSpeed {
     if (this.running !== null || beganAt < this.endedAt) return
     // One stall must not count as the usual time.
     this.syncMs += (Math.min(ms, 4 * this.syncMs + 100) - this.syncMs) / 16
+    // Once that latency has passed, the next one may have another cause.
+    if (this.syncMs < this.harmlessSyncMs / 2) this.harmlessSyncMs = 0
   }
 
   /** Call it before the changes are frozen. */

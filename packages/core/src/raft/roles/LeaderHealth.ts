@@ -180,10 +180,14 @@ export class LeaderHealth {
     if (node.now < this.graceUntil) return false
     const { electionTimeout } = node.parts
     if (!this.isLogStuckFor((1.5 + (this.sendsSnapshot ? snapshotStuckTimeouts : 0)) * electionTimeout)) return false
+    // The first checkpoint on a slow disk has no limit yet, and a voter whose disk is slow too would lead no better.
+    const isAsSlow = (progress: Progress): boolean =>
+      node.diskSpeed.isCheckpointOnTime && node.now - (this.fullAt.get(progress) ?? -Infinity) < 2 * electionTimeout
     // A voter that does not answer this node may still reach the others.
     return isQuorum(node.membership, (id) => {
       const progress = replication.progress.get(id)
-      return progress !== undefined && (!this.isLive(id) || node.now - progress.stalledAt >= 2 * electionTimeout)
+      if (progress === undefined) return false
+      return !this.isLive(id) || (node.now - progress.stalledAt >= 2 * electionTimeout && !isAsSlow(progress))
     })
   }
 }

@@ -13,7 +13,7 @@ it("a leader stays through it if the other disks are slow too (I206)", () => {
   assert.strictEqual(load.elections, 0)
 })
 
-it("it comes early although the disk once had a harmless latency (I204)", () => {
+it("that checkpoint comes early although the disk once had a harmless latency (I204)", () => {
   const load = new DiskLoad(1)
   const { faults } = load.cluster.node("n1").disk.logDevice
   faults.minDelayMs = 15

@@ -1,7 +1,7 @@
 /**
  * A member without a leader looks at the chain, to learn if its cluster has ended. An ephemeral cluster that has lost
  * its quorum never gets it back, so with `takeoverAfter` a member declares it dead, and the replicas start again from
- * the bucket.
+ * the bucket. A member with `voter: false` writes nothing there, and only gives up its own data (I229).
  */
 import type { RaftNode } from "@distkv/core/internal/backup"
 import { Effect } from "effect"
@@ -36,13 +36,18 @@ const look = Effect.fnUntraced(function*(
   if (tail === null) return null
   const replaced = findReplacement(chain, tail, clusterId)
   if (replaced !== null) return yield* replaced
-  if (tail.clusterId !== clusterId || !isEphemeral || !isLeaderless(node)) return null
+  const isNonVoter = node.state.replica?.voter === false && !node.state.isVoter
+  if (tail.clusterId !== clusterId || !(isEphemeral || isNonVoter) || !isLeaderless(node)) return null
   if (tail.standing === "sealed") {
     return yield* new Replaced({ message: `the last voter of this cluster has sealed ${chain.bucket.url}` })
   }
+  if (!isEphemeral) return null
   const agreedMs = findTakeoverMs(tail, takeoverMs)
   if (agreedMs === null) return `this cluster has no leader. ${howToDeclareDead(chain.bucket)}`
-  if (silence.note(tail, before, clock()) >= agreedMs) yield* chain.append({ ...headAfter(tail), standing: "dead" })
+  if (silence.note(tail, before, clock()) >= agreedMs) {
+    if (isNonVoter) return yield* new Replaced({ message: `this cluster was silent for ${agreedMs / 1000} s` })
+    yield* chain.append({ ...headAfter(tail), standing: "dead" })
+  }
   return `this cluster has no leader, and starts again from its backup after ${agreedMs / 1000} s of silence`
 })
 

@@ -25,6 +25,7 @@ import type { StateStore } from "./ports/StateStore.ts"
 import { Transport } from "./ports/Transport.ts"
 import { joinOneOf } from "./recipes/Joining.ts"
 import { checkSettings, invalid } from "./replicas/CheckSettings.ts"
+import { withOwnDisk } from "./replicas/OwnDisk.ts"
 import * as Replica from "./replicas/Replica.ts"
 import { KeepsVotes, resolveReplica } from "./replicas/ReplicaSettings.ts"
 import { warnOfUnknownOptions } from "./requests/Warnings.ts"
@@ -47,12 +48,13 @@ const make = Effect.fnUntraced(function*(
   yield* warnOfUnknownOptions("settings.start", input.start, { ...startSettings, join: true })
   const makeBackup = yield* MakeBackup
   const { hasSecret = false } = yield* Transport
-  const replica = yield* Effect.mapError(
+  const resolved = yield* Effect.mapError(
     Effect.fromResult(
       resolveReplica(input, settings.electionTimeout, hasSecret, makeBackup !== null, yield* KeepsVotes)
     ),
     invalid
   )
+  const replica = resolved && (yield* withOwnDisk(resolved, makeBackup !== null))
   if (makeBackup === null && input.takeoverAfter !== undefined) return yield* invalid("takeoverAfter needs a backup")
   if (makeBackup === null && (input.backupInterval ?? input.backupKeep) !== undefined) {
     yield* Effect.logWarning(
@@ -71,7 +73,7 @@ const make = Effect.fnUntraced(function*(
     // Its outcome is logged, and `status` shows whether the node is a member.
     yield* Effect.forkScoped(Effect.ignore(joinOneOf(service, settings.start.join, settings.electionTimeout)))
   }
-  if (settings.start === "await" && replica?.mayFound !== true && node.state.clusterId === null) {
+  if (settings.start === "await" && (replica?.peers.length ?? 0) === 0 && node.state.clusterId === null) {
     yield* Effect.logInfo(awaitsJoin(node.state))
   }
   return service

@@ -181,6 +181,14 @@ export const platformSettings = {
     text: SettingText.toggle,
     flag: "The data directory does not outlast this replica, so it gives up its vote whenever it closes"
   }),
+  /** False for a job or an autoscaled worker: it never votes, and never founds or restores a cluster. Default: true. */
+  voter: Setting.define({
+    value: Schema.Boolean,
+    default: true,
+    text: SettingText.toggle,
+    flag: "With --voter=false, for jobs and autoscaled workers: never vote, and never found or restore a cluster " +
+      "(default: true)"
+  }),
   /** The availability zone or rack of this replica. The voters are spread over the zones. */
   zone: labelSetting("The availability zone or rack of this replica; the voters are spread over the zones")
 }

@@ -92,7 +92,8 @@ export const ownFeatures: number = Object.values(feature).reduce((all, bit) => a
  * - Level 1 comes with the bit, and is not written: txns that claim jobs, `FinishUpgrade`, `uploaded` in `LeaseTimes`,
  *   and `wallMs`, `watched` and `starved` in `LinkReport`.
  * - Level 2 is `RaiseLevel`, and all else that 0.5.0 cannot read.
- * - Level 3 is the guard for an unchanged range, and all else that 0.6.0 cannot read.
+ * - Level 3 is the guard for an unchanged range, `voter` and `disk` in `LinkReport`, and all else that 0.6.0 cannot
+ *   read.
  */
 export const releaseOfLevel: ReadonlyArray<string> = ["0.4.0", "0.5.0", "0.6.0"]
 

@@ -55,6 +55,7 @@ export const noPledge = (own: Incarnation): Pledge => ({ promised: { round: 0, b
  * is a port that was chosen at random, so that the address survives a restart. `refused` is set once the cluster has
  * refused this node for good. `pledge` is set while a replica that may found a cluster belongs to none.
  * `replacedBy` is set once the node has stopped for a recovered cluster that lacks some of its writes.
+ * `declinedVote` is true from a start with `voter: false` until the node can be promoted again.
  */
 export const Identity = Schema.Struct({
   nodeId: NodeId,
@@ -64,6 +65,7 @@ export const Identity = Schema.Struct({
   raftPort: Schema.NullOr(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 65535 }))),
   refused: Schema.optionalKey(Refusal),
   pledge: Schema.optionalKey(Pledge),
-  replacedBy: Schema.optionalKey(ClusterId)
+  replacedBy: Schema.optionalKey(ClusterId),
+  declinedVote: Schema.optionalKey(Schema.Boolean)
 })
 export type Identity = typeof Identity.Type

@@ -25,6 +25,10 @@ export const maxCallMs = 60_000
 export const Link = Schema.Struct({ id: NodeId, accepts: Schema.Boolean, connected: Schema.Boolean })
 export type Link = typeof Link.Type
 
+/** A `fleeting` disk ends with its container or pod, and a `lasting` one does not. */
+export const DiskKind = Schema.Literals(["lasting", "fleeting"])
+export type DiskKind = typeof DiskKind.Type
+
 /** A follower's disk space. */
 const SpaceReport = Schema.Struct({
   /** The bytes for more data, after the checkpoint at `checkpointed`. */
@@ -151,7 +155,10 @@ const fields = {
     leaving: Schema.optionalKey(Schema.Literal(true)),
     space: Schema.optionalKey(SpaceReport),
     ephemeral: Schema.optionalKey(Schema.Literal(true)),
-    zone: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(255)))
+    zone: Schema.optionalKey(Schema.String.check(Schema.isMaxLength(255))),
+    /** False if the sender must never vote. True if it is a learner only because that was so in an earlier run. */
+    voter: Schema.optionalKey(Schema.Boolean),
+    disk: Schema.optionalKey(DiskKind)
   },
   /**
    * The leader's reply to a report with `leaving`. It names all members that close. `released`: the receiver has no

@@ -31,6 +31,8 @@ export interface BackgroundTasks {
   readonly savePledge: (pledge: Pledge, done: () => void) => void
   /** Makes it durable that this cluster has replaced the node's own, and calls `done`. */
   readonly saveSuccessor: (successor: ClusterId, done: () => void) => void
+  /** Makes this field of the identity durable, and calls `done`. */
+  readonly saveDeclinedVote: (declinedVote: boolean, done: () => void) => void
   /** The log has grown durably by this many bytes. Passes the message on to the node. */
   readonly persisted: (message: Persisted, bytes: number) => void
   readonly measureSpace: SpaceWatch.SpaceWatch["measure"]
@@ -45,7 +47,7 @@ export interface BackgroundTasks {
 /** Changes of a node's identity. */
 type News = { readonly clusterId: ClusterId } | { readonly refused: Refusal } | { readonly pledge: Pledge } | {
   readonly replacedBy: ClusterId
-}
+} | { readonly declinedVote: boolean }
 
 /** A member of a cluster needs no pledge: it lets no other cluster be founded with it. */
 const withNews = (identity: Identity, news: News): Identity => {
@@ -93,6 +95,7 @@ export const make = Effect.fnUntraced(function*(
     saveRefusal: (refused) => void Queue.offerUnsafe(news, [{ refused }]),
     savePledge: (pledge, done) => void Queue.offerUnsafe(news, [{ pledge }, done]),
     saveSuccessor: (replacedBy, done) => void Queue.offerUnsafe(news, [{ replacedBy }, done]),
+    saveDeclinedVote: (declinedVote, done) => void Queue.offerUnsafe(news, [{ declinedVote }, done]),
     persisted: (message, bytes) => {
       space.written(bytes)
       offer(message)

@@ -49,6 +49,7 @@ export interface RaftNode extends Omit<Assembly, "roles">, Omit<Lifecycle.Lifecy
   readonly identity: Identity
   readonly savePledge: BackgroundTasks.BackgroundTasks["savePledge"]
   readonly saveSuccessor: BackgroundTasks.BackgroundTasks["saveSuccessor"]
+  readonly saveDeclinedVote: BackgroundTasks.BackgroundTasks["saveDeclinedVote"]
   readonly transport: OpenTransport
   readonly committer: Committer.Committer
   readonly checkpointer: Checkpointer.Checkpointer
@@ -91,7 +92,7 @@ export const make = Effect.fnUntraced(function*(
     publicKey: transportPort.publicKey,
     address,
     http: settings.http,
-    replica: replica === null ? undefined : makeReplicaState(replica, clock),
+    replica: replica === null ? undefined : makeReplicaState(replica, identity, clock),
     permit,
     ...timing,
     admission,
@@ -127,8 +128,8 @@ export const make = Effect.fnUntraced(function*(
     ...snapshots.loops,
     ...tasks.loops(state, identity, transport)
   ]).pipe(Effect.annotateLogs("node", state.id))
-  const { savePledge, saveSuccessor } = tasks
-  const own = { identity, offer, fork: yield* FiberSet.makeRuntime(), savePledge, saveSuccessor }
+  const { saveDeclinedVote, savePledge, saveSuccessor } = tasks
+  const own = { identity, offer, fork: yield* FiberSet.makeRuntime(), saveDeclinedVote, savePledge, saveSuccessor }
   const parts = { fail, state, transport, committer, checkpointer, snapshots, entriesPage: yield* EntriesPage }
   return { ...lifecycle, ...own, ...parts, clock, storeClock, watches, stateStore: yield* StateStore }
 })

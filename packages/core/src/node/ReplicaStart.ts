@@ -40,9 +40,11 @@ export const beginPledge = Effect.fnUntraced(function*(
     : yield* invalid("peers need a LogStore whose saveIdentity keeps all fields of an Identity, including pledge")
 })
 
-export const makeReplicaState = (settings: ReplicaSettings, clock: Clock.Clock): ReplicaState => ({
+export const makeReplicaState = (settings: ReplicaSettings, identity: Identity, clock: Clock.Clock): ReplicaState => ({
   ...settings,
   wallClock: () => clock.currentTimeMillisUnsafe(),
+  declinedVote: identity.declinedVote === true,
+  disks: new Map(),
   isLeaving: false,
   reasonsToLeave: 0,
   told: null,

@@ -8,7 +8,7 @@
  *
  * Invariant: if any two sets of discovered addresses have one replica in common that keeps its disk, only one
  * membership is ever accepted by a whole set, unless a bucket decides between them. A member of a cluster promises and
- * accepts nothing.
+ * accepts nothing. Nor does a replica with `voter: false`, which counts as in none of the sets.
  */
 import { Effect, Random } from "effect"
 import { type Address, type Ballot, type ClusterId, compareBallots, type Pledge } from "../domain/Identity.ts"
@@ -19,7 +19,7 @@ import type { NodeState } from "../raft/roles/NodeState.ts"
 import { isQuorum } from "../raft/rules/Quorum.ts"
 import type { Answering } from "./Answering.ts"
 import type { Question } from "./Meeting.ts"
-import { readPresence } from "./Presence.ts"
+import { isIgnoredByFounders, readPresence } from "./Presence.ts"
 import { describeTooFew, findObstacle, listAccepted, propose } from "./Proposal.ts"
 import type { Answer, Survey } from "./Survey.ts"
 
@@ -102,7 +102,7 @@ export class Founding {
       const { node, survey } = this
       const { clock, electionTimeout, incarnation } = node.parts
       const missing = this.skipsMissing ? [] : survey.missing(true).map((one) => `${one.address} (${one.reason})`)
-      const answers = [yield* this.askSelf({ _tag: "Greet" }), ...survey.answers]
+      const answers = [yield* this.askSelf({ _tag: "Greet" }), ...survey.answers.filter(this.takesPart)]
       const tooFew = this.bucket === null ? describeTooFew(answers, expect) : null
       const obstacle = missing.length > 0
         ? `no answer from ${missing.join(", ")}${tooFew === null ? "" : `, so ${tooFew}`}`
@@ -127,6 +127,8 @@ export class Founding {
       return this.describeWait(answers)
     }
   )
+
+  private readonly takesPart = ({ from }: Answer): boolean => !isIgnoredByFounders(this.node, from)
 
   private hasWaited(timeouts: number): boolean {
     const { election, parts } = this.node
@@ -175,7 +177,7 @@ export class Founding {
     // An address may belong to another replica by now.
     const hasAccepted = ({ from, pledge }: Answer, place: number) =>
       isBallot(pledge?.accepted?.ballot, ballot) && from.incarnation === promises[place]?.from.incarnation
-    if (!votes.every(hasAccepted)) return yield* Effect.fail("not all accepted")
+    if (votes.length < promises.length || !votes.every(hasAccepted)) return yield* Effect.fail("not all accepted")
     // The bucket may have become free since the last look, and a cluster without a quorum would hold it for good.
     if (this.bucket !== null && !hasQuorum(membership, votes)) return yield* Effect.fail("most voters are not found")
     this.claimed = membership
@@ -223,7 +225,7 @@ export class Founding {
     const own = yield* this.askSelf(question)
     const ask = (address: Address) => Effect.result(this.survey.ask(address, question))
     const others = yield* Effect.forEach(addresses, ask, { concurrency: "unbounded" })
-    return [own, ...yield* Effect.forEach(others, (result) => Effect.fromResult(result))]
+    return [own, ...yield* Effect.forEach(others, (result) => Effect.fromResult(result))].filter(this.takesPart)
   })
 
   private askSelf(question: Question): Effect.Effect<Answer> {

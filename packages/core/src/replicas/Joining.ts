@@ -1,9 +1,9 @@
 /** How a replica enters the cluster of members that it has met: as a new one, or after it was forgotten. */
 import { Effect, Result } from "effect"
-import { findMember } from "../domain/Membership.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { enterFounded } from "./Answering.ts"
 import type { Founding } from "./Founding.ts"
+import { joinsAsLearner } from "./NonVoter.ts"
 import { describeNeededVoters, describeRemedy } from "./Report.ts"
 import { type Answer, meetingMs, type Survey } from "./Survey.ts"
 
@@ -73,9 +73,9 @@ export class Joining {
     { address, from }: Answer
   ): Effect.fn.Return<string> {
     const { offer, state, transport } = this.node
-    const { id, introduction, membership, parts: { incarnation, publicKey } } = state
+    const { id, introduction, parts: { incarnation, publicKey } } = state
     if (introduction === null) return "this replica has not found its own address: set advertise"
-    const learner = findMember(membership, id)?.standing === "learner"
+    const learner = joinsAsLearner(state)
     const command = { _tag: "Join", id, incarnation, publicKey, ...introduction, learner } as const
     const called = yield* Effect.result(transport.call(address, command, meetingMs(state)))
     const result = Result.getOrElse(called, (error) => ({ _tag: "Failed", error }) as const)

@@ -12,6 +12,7 @@ import type { NodeId } from "../domain/Identity.ts"
 import { voterIds } from "../domain/Membership.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { mayVote, shrinksUnderOldLeader } from "../raft/membership/Announcing.ts"
+import { findDisk } from "../raft/membership/Disks.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
@@ -81,8 +82,11 @@ const awaitsSuccessor = (node: NodeState, replica: ReplicaState, { inAll, sinceC
   if (!isKnown && !node.ownMembership.isSoleVoter) return true
   if (!mayVote(node, id)) return false
   if (node.leadership?.departures.isAwaited ?? shrinksUnderOldLeader(node)) return true
+  const maySucceed = (other: NodeId): boolean => replica.disk !== "lasting" || findDisk(node, other) !== "fleeting"
   return memberships.isChanging || voters.length > (membership.upkeep?.expect ?? 0) ||
-    membership.members.some((member) => member.standing === "joining" && staying.has(member.id))
+    membership.members.some((member) =>
+      member.standing === "joining" && staying.has(member.id) && maySucceed(member.id)
+    )
 }
 
 const isLast = (node: NodeState): boolean =>

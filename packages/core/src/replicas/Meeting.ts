@@ -2,6 +2,7 @@
 import { Option, Schema } from "effect"
 import { Address, Ballot, ClusterId, HttpAddress, Incarnation, NodeId, Pledge } from "../domain/Identity.ts"
 import { Membership, Standing } from "../domain/Membership.ts"
+import { DiskKind } from "../domain/PeerMessage.ts"
 import { LogId } from "../domain/Position.ts"
 import { Predecessor } from "../raft/membership/TombstoneNotes.ts"
 
@@ -28,6 +29,9 @@ export const Presence = Schema.Struct({
   isSoleVoter: Schema.optionalKey(Schema.Boolean),
   /** Absent if it has none. */
   zone: Schema.optionalKey(Schema.String),
+  /** Present if it runs with `voter: false`, and has no vote. This and the next field are absent up to 0.6.0. */
+  voter: Schema.optionalKey(Schema.Literal(false)),
+  disk: Schema.optionalKey(DiskKind),
   /** The clusters that its own was recovered from. Absent up to version 0.4.0. */
   predecessors: Schema.optionalKey(Schema.Array(Predecessor)),
   /** The end of its log, and the voters as of there. Absent up to version 0.4.0. */

@@ -6,20 +6,27 @@
  * than its start.
  */
 import { findMember, voterIds } from "../domain/Membership.ts"
+import { asksForVote } from "../raft/membership/Announcing.ts"
+import { isFleetingAmongLasting } from "../raft/membership/Disks.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { hasLeader } from "./Presence.ts"
 
+/** True if this node has a leader, and its membership is the committed one as far as it can know. */
+export const isCurrent = (node: NodeState): boolean =>
+  hasLeader(node) && !node.memberships.isChanging && node.commit >= node.backlog.committed
+
 const isPlaced = (node: NodeState, expect: number): boolean => {
-  const { backlog, commit, id, membership, memberships } = node
-  if (!hasLeader(node) || memberships.isChanging || commit < backlog.committed) return false
+  const { id, membership } = node
+  if (!isCurrent(node) || asksForVote(node)) return false
   const standing = findMember(membership, id)?.standing
   const voters = voterIds(membership)
   const connected = listConnected(node)
   const areAllAlive = voters.every((voter) => connected.has(voter))
   if (standing === "voter") return voters.length <= expect || areAllAlive
-  return standing === "learner" || (standing === "joining" && voters.length >= expect && areAllAlive)
+  const awaitsVote = voters.length < expect && !isFleetingAmongLasting(node)
+  return standing === "learner" || (standing === "joining" && !awaitsVote && areAllAlive)
 }
 
 /** Once the check has passed, it stays passed: a later failure of a voter must not take the learners out of service. */

@@ -22,6 +22,13 @@ export const isSurveying = ({ ownMembership, replica }: NodeState): boolean =>
 export const isTwin = (node: NodeState, other: Presence): boolean =>
   other.incarnation === node.parts.incarnation && other.run !== node.session.run
 
+/**
+ * True for a member with `voter: false` that founders ignore. One with data may hold the last copy of it, so it is
+ * ignored only if it has no leader, and a bucket decides whether its cluster has ended.
+ */
+export const isIgnoredByFounders = ({ parts }: NodeState, other: Presence): boolean =>
+  other.voter === false && (other.clusterId === null || (parts.permit !== undefined && !other.hasLeader))
+
 export const readPresence = (node: NodeState): Presence => ({
   id: node.id,
   incarnation: node.parts.incarnation,
@@ -36,6 +43,8 @@ export const readPresence = (node: NodeState): Presence => ({
   commit: node.commit,
   isSoleVoter: node.ownMembership.isSoleVoter,
   ...(node.replica?.zone != null && { zone: node.replica.zone }),
+  ...(node.replica?.voter === false && !node.isVoter && { voter: false }),
+  ...(node.replica?.disk !== undefined && { disk: node.replica.disk }),
   predecessors: listPredecessors(node.membership),
   log: { last: node.log.lastId, voters: voterIds(node.membership) }
 })

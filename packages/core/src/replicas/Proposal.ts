@@ -62,10 +62,14 @@ export const findObstacle = (answers: ReadonlyArray<Answer>, expect: number): st
   return null
 }
 
-/** The voters are spread over the zones. If the replicas are too few, only the first votes. The others join later. */
+/**
+ * The voters are spread over the zones, and those on fleeting disks come last. If the replicas are too few, only the
+ * first votes. The others join later.
+ */
 export const propose = (answers: ReadonlyArray<Answer>, expect: number, origin: Revision): Membership => {
   const replicas = distinct(answers).map((answer) => ({ ...answer.from, answer }))
-  const voters = replicas.length < expect ? replicas.slice(0, 1) : chooseSpread(replicas, expect)
+  const preferred = chooseSpread(replicas.filter(({ disk }) => disk !== "fleeting"), expect)
+  const voters = replicas.length < expect ? replicas.slice(0, 1) : chooseSpread(replicas, expect, preferred)
   const members = voters.map(({ answer: { address, from, publicKey } }): Member => ({
     id: from.id,
     incarnation: from.incarnation,

@@ -12,6 +12,7 @@ import type { RaftNode } from "../node/RaftNode.ts"
 import { Discovery } from "../ports/Discovery.ts"
 import type { LogStore } from "../ports/LogStore.ts"
 import type { Meetings } from "../ports/Transport.ts"
+import { noteDisk } from "../raft/membership/Disks.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
 import { Answering } from "./Answering.ts"
@@ -19,10 +20,11 @@ import { Founding } from "./Founding.ts"
 import { Joining } from "./Joining.ts"
 import { leave } from "./Leaving.ts"
 import { type Presence, replyText, requestText } from "./Meeting.ts"
+import { NonVoter } from "./NonVoter.ts"
 import { Outdated, SetsAside } from "./Outdated.ts"
 import { chooseOwnAddress } from "./OwnAddress.ts"
 import { hasPlace } from "./Place.ts"
-import { hasLeader, readClusterId, readPresence } from "./Presence.ts"
+import { hasLeader, isIgnoredByFounders, readClusterId, readPresence } from "./Presence.ts"
 import { describeLack, describeNeededVoters, readReplicaStatus } from "./Report.ts"
 import { makeReportLog } from "./ReportLog.ts"
 import { SoleVoter } from "./SoleVoter.ts"
@@ -83,6 +85,7 @@ class Replica {
       const { answering, meetings, node, replica, wake } = this
       const { state } = node
       const soleVoter = new SoleVoter(node, replica)
+      const nonVoter = new NonVoter(node, replica)
       replica.setsAside = yield* SetsAside
       const outdated = new Outdated(node, replica.setsAside)
       const met = (from: Presence, address: Address | null): void => {
@@ -110,6 +113,7 @@ class Replica {
       const log = makeReportLog(state)
       const round = Effect.gen({ self: this }, function*() {
         wake.closeUnsafe()
+        yield* nonVoter.step()
         yield* this.refresh(survey)
         this.findOwnAddress(survey)
         yield* stopForSuccessor(node, survey)
@@ -152,7 +156,8 @@ class Replica {
     // A recovered copy of a member has its id and key, and must not draw that member's links away.
     const isMember = findMember(state.membership, from.id)?.publicKey === key && (from.clusterId ?? own) === own
     if (isMember) this.meetings.locate(from.id, address)
-    if (from.clusterId === null) return
+    if ((from.clusterId ?? own) === (own ?? from.clusterId)) noteDisk(state, from.id, from.disk)
+    if (from.clusterId === null || (from.clusterId !== own && isIgnoredByFounders(state, from))) return
     if (own === null && wasAsked && survey.isDiscovered(address)) this.found.add(from.clusterId)
     if (own !== null && own !== from.clusterId) {
       if (wasAsked) return
@@ -206,7 +211,8 @@ class Replica {
     const { state } = this.node
     const own = readClusterId(state)
     const members = survey.answers.filter(({ from }) =>
-      from.id !== state.id && from.clusterId !== null && findSuccessor(survey, from.clusterId) === undefined
+      from.id !== state.id && from.clusterId !== null && findSuccessor(survey, from.clusterId) === undefined &&
+      (own !== null || !isIgnoredByFounders(state, from))
     )
     const [member, ...more] = members.filter(({ from, standing }) =>
       own === null ? standing !== null || this.found.has(from.clusterId!) : from.clusterId === own && from.hasLeader
@@ -225,7 +231,8 @@ class Replica {
     if (members[0] !== undefined) return Effect.succeed(describeVisitor(members[0]))
     if (replica.mayFound && replica.expect !== null) return founding.step(replica.expect)
     const missing = survey.missing(false).map(({ address, reason }) => `; ${address}: ${reason}`).join("")
-    return Effect.succeed(`no member of a cluster has answered at ${replica.peers.join(", ")}${missing}`)
+    const hint = replica.voter ? "" : ". With voter: false, it never founds or restores one: start the other replicas"
+    return Effect.succeed(`no member of a cluster has answered at ${replica.peers.join(", ")}${missing}${hint}`)
   }
 
   private listOtherClusters(survey: Survey): ReplicaStatus["otherClusters"] {
@@ -233,8 +240,9 @@ class Replica {
     const own = readClusterId(state)
     for (const [id, { until }] of this.visitors) if (until <= state.parts.clock()) this.visitors.delete(id)
     const others = new Map([...this.visitors].map(([id, { address }]) => [id, address]))
-    for (const { address, from: { clusterId } } of own === null ? [] : survey.answers) {
-      if (clusterId !== null && clusterId !== own) others.set(clusterId, address)
+    for (const { address, from } of own === null ? [] : survey.answers) {
+      const { clusterId } = from
+      if (clusterId !== null && clusterId !== own && !isIgnoredByFounders(state, from)) others.set(clusterId, address)
     }
     return [...others].map(([clusterId, address]) => ({ clusterId, address }))
   }

@@ -11,6 +11,9 @@ const defaultReplaceAfter = 10
 /** In election timeouts. A leader needs this long to tell a silent member from a late one. */
 const shortestSilence = 2
 
+const nonVoterWithoutPeers = "voter: false (DISTKV_VOTER) needs a secret, and peers or join, because such a member " +
+  "never founds a cluster. Leave it out for a node that runs alone"
+
 /** True in `distkv start`, whose voters keep their votes when they close, whatever `expect` is. */
 export const KeepsVotes = Context.Reference<boolean>("@distkv/core/KeepsVotes", { defaultValue: () => false })
 
@@ -32,14 +35,17 @@ export const resolveReplica = (
     const given = "peers" in start ? { ...start, peers: start.peers ?? [] } : { expect: start.expect }
     const { expect, peers } = yield* Setting.resolve(startSettings, given, "start.")
     const times = yield* Setting.resolve(replicaSettings, input)
-    const platform = yield* Setting.resolve(platformSettings, input)
+    const { voter, ...platform } = yield* Setting.resolve(platformSettings, input)
     const timeoutMs = Duration.toMillis(electionTimeout)
     for (const [name, time] of Object.entries(times)) {
       if (time !== null && Duration.toMillis(time) < shortestSilence * timeoutMs) {
         return yield* Result.fail(`${name} must be at least two election timeouts, ${shortestSilence * timeoutMs}ms`)
       }
     }
+    const addresses = "peers" in start ? start.peers : start.join
+    if (!voter && addresses.length === 0) return yield* Result.fail(nonVoterWithoutPeers)
     if (peers === null && !hasSecret) {
+      if (!voter) return yield* Result.fail(nonVoterWithoutPeers)
       if (expect !== null) return yield* Result.fail("expect needs peers, or join and a secret for the transport")
       const [unused] =
         Object.entries({ ...times, ...platform, ...(hasBucket && { ephemeral: false }) }).find(([, one]) =>
@@ -49,8 +55,9 @@ export const resolveReplica = (
     }
     return {
       ...platform,
-      peers: "peers" in start ? start.peers : start.join,
-      mayFound: peers !== null,
+      voter,
+      peers: addresses,
+      mayFound: voter && peers !== null,
       expect: expect ?? (peers === null ? null : defaultExpect),
       mayShrink: !keepsVotes && !platform.ephemeral && (expect === null || expect < defaultExpect),
       replaceAfterMs: Duration.toMillis(times.replaceAfter ?? defaultReplaceAfter * timeoutMs),

@@ -1,7 +1,8 @@
 /** The texts and the status with which a replica says what it waits for. */
 import type { ReplicaStatus } from "../DistKvStatus.ts"
 import { awaitsSettingAside, refusalText } from "../domain/Identity.ts"
-import { hasFeature, type MemberChange } from "../domain/Membership.ts"
+import { findMember, hasFeature, type MemberChange } from "../domain/Membership.ts"
+import { isFleetingAmongLasting } from "../raft/membership/Disks.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
 import { findZone } from "../raft/membership/Zones.ts"
@@ -59,13 +60,21 @@ export const describeLack = (node: NodeState, replica: ReplicaState): string | n
       : `the cluster has no quorum, because its voters ${away} cannot be reached. ${describeRemedy(node)}`
   }
   if (!node.ownMembership.isCommittedMember(node.id)) return "this replica is catching up with the leader"
+  if (!replica.voter && node.isVoter) {
+    return "this member has voter: false, but keeps its directory's vote until the other voters can do without it"
+  }
+  if (replica.voter && replica.declinedVote && findMember(membership, node.id)?.standing === "learner") {
+    return "this directory has run with voter: false, and can vote again once the leader runs this version"
+  }
   if (replica.expect !== null && !hasFeature(membership, "upkeep")) {
     return "the cluster keeps its voters by itself only once all members run this version"
   }
   const expect = membership.upkeep?.expect
   if (expect === undefined) return null
-  const hasSpare = membership.members.some(({ id, standing }) => standing === "joining" && connected.has(id))
-  const next = hasSpare ? "a learner is about to take over" : "start another replica"
+  const spares = membership.members.filter(({ id, standing }) => standing === "joining" && connected.has(id))
+  const next = spares.some(({ id }) => !isFleetingAmongLasting(node, id))
+    ? "a learner is about to take over"
+    : `start another replica${spares.length > 0 ? " with a persistent volume" : ""}`
   if (away !== "") {
     return `no contact with ${away}, of ${voters.length} voters. Unless that is only a restart, ${next}`
   }

@@ -264,7 +264,7 @@ export const join = Effect.fnUntraced(function*(
   const { introduction } = state
   if (introduction === null) return yield* new NoLeader({ message: "this replica has not found its own address yet" })
   const deadline = state.parts.clock() + timeout
-  const learner = checkFlag("learner", options?.learner)
+  const learner = state.replica?.voter === false || checkFlag("learner", options?.learner)
   if (typeof learner !== "boolean") return yield* learner
   const result = yield* node.transport.call(address, {
     _tag: "Join",

@@ -210,6 +210,8 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly forgetAfter?: Duration | undefined
   /** The data directory does not outlast the replica, so a voter that closes gives up its vote. Default: false. */
   readonly ephemeral?: boolean | undefined
+  /** False for a job or an autoscaled worker: it never votes, and never founds or restores a cluster. Default: true. */
+  readonly voter?: boolean | undefined
   /** The availability zone or rack of this replica. The voters are spread over the zones. */
   readonly zone?: string | undefined
   /** With a secret: only replicas with the same name meet, even if others have the secret too. Default: no name. */

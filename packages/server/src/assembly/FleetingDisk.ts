@@ -1,6 +1,7 @@
-/** Warns a replica whose directory will probably not outlast it, unless its settings say so. */
+/** Recognises a directory that will probably not outlast its replica. */
 import type { SettingsInput } from "@distkv/core"
-import { Effect } from "effect"
+import { OwnDisk, StorageOptions } from "@distkv/core/internal"
+import { Effect, Layer, Result } from "effect"
 import { readFileSync, realpathSync } from "node:fs"
 
 /** The kind of storage that holds the path, by the text of `/proc/self/mountinfo`; null if it is one that lasts. */
@@ -20,20 +21,31 @@ export const findFleetingMount = (mountInfo: string, path: string): string | nul
 }
 
 /** Replicas that are all on loopback share one machine, as in a first try or a test. */
-const mustLast = ({ ephemeral, start }: SettingsInput): boolean =>
-  ephemeral !== true && typeof start === "object" && start !== null && "peers" in start &&
+const mustLast = ({ ephemeral, start, voter }: SettingsInput): boolean =>
+  ephemeral !== true && voter !== false && typeof start === "object" && start !== null && "peers" in start &&
   !start.peers.every((peer) => /^(127\.|localhost:|\[::1\]:)/.test(peer))
 
-/** The directory must exist. Only Linux tells its mounts in this way, so other systems get no warning. */
+/** The directory must exist. Only Linux tells its mounts in this way, so this is undefined on other systems. */
+const inspect = (directory: string): string | null | undefined =>
+  Result.getOrUndefined(
+    Result.try(() => findFleetingMount(readFileSync("/proc/self/mountinfo", "utf8"), realpathSync(directory)))
+  )
+
+/** Tells a node the kind of disk that the `LmdbStorage` below it uses. */
+export const ownDiskLayer = (): Layer.Layer<never> =>
+  Layer.effect(
+    OwnDisk,
+    Effect.map(StorageOptions, (storage) => {
+      const mount = storage === null ? undefined : inspect(storage.directory)
+      return mount === undefined ? null : mount === null ? "lasting" : "fleeting"
+    })
+  )
+
 export const warnOfFleetingDisk = (directory: string, settings: SettingsInput): Effect.Effect<void> =>
-  !mustLast(settings) ?
-    Effect.void :
-    Effect.try(() => findFleetingMount(readFileSync("/proc/self/mountinfo", "utf8"), realpathSync(directory))).pipe(
-      Effect.orElseSucceed(() => null),
-      Effect.flatMap((kind) =>
-        kind === null ? Effect.void : Effect.logWarning(
-          `${directory} is on ${kind}, which does not outlast this replica, so a deployment can end the quorum for ` +
-            "good. Use a persistent volume, or set ephemeral and backup"
-        )
-      )
+  Effect.suspend(() => {
+    const kind = mustLast(settings) ? inspect(directory) : null
+    return kind == null ? Effect.void : Effect.logWarning(
+      `${directory} is on ${kind}, which does not outlast this replica, so a deployment can end the quorum for ` +
+        "good. Use a persistent volume, or set ephemeral and backup. For a job, set voter: false"
     )
+  })

@@ -7,7 +7,7 @@ import { Effect, Layer } from "effect"
 import type { HttpListener } from "../http/listener/HttpListener.ts"
 import { listenLocally } from "../local/LocalListener.ts"
 import { mayBeOutdated, type NodePlan, type ServerPlan, settingsOf } from "../plan/ServerPlan.ts"
-import { warnOfFleetingDisk } from "./FleetingDisk.ts"
+import { ownDiskLayer, warnOfFleetingDisk } from "./FleetingDisk.ts"
 
 export type NodeServices = DistKv | SshTransport
 
@@ -29,7 +29,7 @@ export const assembleNode = (
   // A cluster admits no new node under the id of a member.
   const setsAside = mayBeOutdated({ options, transport }) && settings.nodeId == null
   const store = DistKvLayer(settings).pipe(
-    Layer.provide(Layer.succeed(SetsAside, setsAside)),
+    Layer.provide([Layer.succeed(SetsAside, setsAside), ownDiskLayer()]),
     Layer.provideMerge(SshTransport.layer({ onTunnel: listener?.tunnel, ...transport })),
     Layer.provide(LmdbStorage.layer({
       directory: options.dataDir,

@@ -8,16 +8,23 @@ import { Effect, Layer } from "effect"
 
 const loadEnvironment = Effect.promise(() => import("./LayerEnvironment.ts"))
 
+/** Each node needs a Layer of its own, since several may be built together. */
+const ownDisk = (): Layer.Layer<never> =>
+  Layer.unwrap(Effect.gen(function*() {
+    if ((yield* StorageOptions) === null) return Layer.empty
+    return (yield* Effect.promise(() => import("../assembly/FleetingDisk.ts"))).ownDiskLayer()
+  }))
+
 /** A node in memory is left alone: it belongs to a test, whose clock may be simulated. */
 const fromSettings = (settings: SettingsInput = {}): ReturnType<typeof CoreLayer> => {
   const check = Effect.gen(function*() {
     if ((yield* StorageOptions) !== null) yield* (yield* loadEnvironment).checkGivenSettings(settings)
   })
-  return Layer.tap(CoreLayer(settings), () => check)
+  return Layer.tap(Layer.provide(CoreLayer(settings), ownDisk()), () => check)
 }
 
 const config: typeof CoreLayer.config = Layer.provide(
-  CoreLayer.config,
+  Layer.provide(CoreLayer.config, ownDisk()),
   Layer.unwrap(Effect.flatMap(loadEnvironment, ({ prepareConfiguredNode }) => prepareConfiguredNode))
 )
 

@@ -55,7 +55,9 @@ const findDifference = (given: object, running: object, prefix: string): Differe
 
 /** Describes the first option that is given, and differs from the running node's. It shows no secret. */
 export const findContradiction = (given: NodeTerms, running: NodeTerms): string | undefined => {
-  const found = findDifference(toComparable(given), toComparable(running), "")
+  // A job that uses a running node is no member itself, so that node may vote.
+  const { voter, ...others }: NodeTerms = toComparable(given)
+  const found = findDifference({ ...others, voter: voter || undefined }, { voter: true, ...toComparable(running) }, "")
   if (found === undefined) return undefined
   const { name, running: value } = found
   const has = value === undefined

@@ -87,7 +87,10 @@ export interface ServerOptions
     AccessOptions,
     SecretOptions,
     Pick<SettingsInput, "nodeId" | "advertise" | "electionTimeout" | "heartbeat" | "clockDrift" | "countDowntime">,
-    Pick<SettingsInput, "replaceAfter" | "forgetAfter" | "ephemeral" | "zone" | "backupKeep" | "takeoverAfter">,
+    Pick<
+      SettingsInput,
+      "replaceAfter" | "forgetAfter" | "ephemeral" | "voter" | "zone" | "backupKeep" | "takeoverAfter"
+    >,
     Pick<SshTransportOptions, "cluster">,
     Pick<SettingsInput, "backupInterval">
 {

@@ -74,9 +74,10 @@ const findConflict = ({ bootstrap, expect, join, peers, settings }: ServerOption
 
 /** The first of the settings that only a replica has; undefined if there is none. */
 const findReplicaSetting = (
-  { ephemeral, forgetAfter, replaceAfter, start, zone }: SettingsInput
+  { ephemeral, forgetAfter, replaceAfter, start, voter, zone }: SettingsInput
 ): string | undefined => {
   if (typeof start === "object" && "peers" in start) return "peers"
+  if (voter === false) return "voter"
   const given = { expect: typeof start === "object" ? start.expect : undefined, replaceAfter, forgetAfter }
   return Object.entries({ ...given, ephemeral, zone }).find(([, value]) => value != null && value !== false)?.[0]
 }

@@ -34,10 +34,11 @@ const plain = ({ clusterId, founding, incarnation, nodeId, pledge, raftPort, ref
   ...(pledge === undefined ? {} : { pledge: inOrder(pledge) })
 })
 
-/** `replacedBy` is outside the checksum, so that version 0.4.0 still reads the file. */
-const whole = ({ replacedBy, ...identity }: Identity): Identity => ({
+/** These fields are outside the checksum, so that versions which do not know them still read the file. */
+const whole = ({ declinedVote, replacedBy, ...identity }: Identity): Identity => ({
   ...plain(identity),
-  ...(replacedBy === undefined ? {} : { replacedBy })
+  ...(replacedBy === undefined ? {} : { replacedBy }),
+  ...(declinedVote === undefined ? {} : { declinedVote })
 })
 
 const computeChecksum = (identity: Identity): number => crc32(JSON.stringify(plain(identity)))

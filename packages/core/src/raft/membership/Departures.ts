@@ -16,6 +16,7 @@ import type { NodeState } from "../roles/NodeState.ts"
 import { atOnceWithin, mustShrink, type VoterState } from "../rules/Shrinking.ts"
 import type { Step } from "../rules/Upkeep.ts"
 import { mayVote } from "./Announcing.ts"
+import { isFleetingAmongLasting } from "./Disks.ts"
 import type { PromotionCheck } from "./PromotionCheck.ts"
 import { listClosed, withClosed } from "./TombstoneNotes.ts"
 import { listConnected } from "./Upkeep.ts"
@@ -105,7 +106,8 @@ export class Departures implements DepartureView {
 
   private get mayShrink(): boolean {
     const { membership, ownMembership, replica } = this.node
-    return replica?.mayShrink === true && membership.upkeep !== undefined && !ownMembership.isSoleVoter
+    return replica?.mayShrink === true && membership.upkeep !== undefined && !ownMembership.isSoleVoter &&
+      !isFleetingAmongLasting(this.node)
   }
 
   /** True if `id` has told this leader, or else an earlier one, that it closes, and is not ephemeral. */

@@ -16,9 +16,10 @@ import type { Administer } from "../roles/NodeMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { admit, bind, type Change, demote, promote, relocate, remove } from "../rules/Reconfiguration.ts"
 import { Departures } from "./Departures.ts"
+import { isFleetingAmongLasting } from "./Disks.ts"
 import type { LeadershipTransfer } from "./LeadershipTransfer.ts"
 import { stopOlderMembers } from "./OlderPeers.ts"
-import { PromotionCheck } from "./PromotionCheck.ts"
+import { describeNonVoter, PromotionCheck } from "./PromotionCheck.ts"
 import { finishUpgrade, raiseFeatures } from "./Upgrade.ts"
 import { expectedVoters, Upkeep } from "./Upkeep.ts"
 
@@ -100,7 +101,9 @@ export class MembershipChanges {
       case "RemoveMember":
         return remove(this.withMet(command.id), command.id, { isLive, force: command.force })
       case "PromoteMember":
-        return promote(membership, command.id, { isLive, force: command.force })
+        return this.promotion.neverVotes(command.id)
+          ? { _tag: "Refused", reason: describeNonVoter(command.id), final: true }
+          : promote(membership, command.id, { isLive, force: command.force })
       case "DemoteMember":
         return demote(membership, command.id, { isLive, force: command.force })
       case "FinishUpgrade":
@@ -172,13 +175,11 @@ export class MembershipChanges {
   /** Keeps the expected number of voters. If there is none, every member that is joining becomes one. */
   private keepVoters(joining: ReadonlyArray<Member>): boolean {
     const expect = expectedVoters(this.node)
-    if (expect !== null) {
-      const change = this.upkeep.next(expect)
-      return change !== null && this.append(change, null)
-    }
+    const change = this.upkeep.next(expect)
+    if (change !== null || expect !== null) return change !== null && this.append(change, null)
     const liveness = { isLive: this.promotion.hasAnswered, force: false }
     for (const { id } of joining) {
-      if (this.promotion.obstacle(id) !== null) continue
+      if (this.promotion.obstacle(id) !== null || isFleetingAmongLasting(this.node, id)) continue
       if (this.append(promote(this.node.membership, id, liveness), null)) return true
     }
     return false

@@ -11,6 +11,7 @@ import type { Link, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { Replication } from "../log/Replication.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import { noteDisk } from "./Disks.ts"
 import { mayLackLevel } from "./OlderPeers.ts"
 
 /** A learner that lags by this many entries has not caught up. */
@@ -22,6 +23,9 @@ interface CatchUp {
   lastRoundMs: number
 }
 
+export const describeNonVoter = (id: NodeId): string =>
+  `${id} runs with voter: false. To give it a vote, restart it without that option`
+
 export class PromotionCheck {
   /** Each follower's last report about its links. */
   readonly reports = new Map<NodeId, PeerMessageOf<"LinkReport">>()
@@ -32,6 +36,16 @@ export class PromotionCheck {
   constructor(node: NodeState, replication: Replication) {
     this.node = node
     this.replication = replication
+  }
+
+  reported(from: NodeId, report: PeerMessageOf<"LinkReport">): void {
+    this.reports.set(from, report)
+    noteDisk(this.node, from, report.disk)
+  }
+
+  /** True if `id` has told this leader that it runs with `voter: false`. */
+  neverVotes(id: NodeId): boolean {
+    return this.reports.get(id)?.voter === false
   }
 
   /** True if `id` was in contact within two election timeouts. This node itself always is. */
@@ -63,6 +77,7 @@ export class PromotionCheck {
   obstacle(id: NodeId, counts: (voter: NodeId) => boolean = () => true): string | null {
     const { log, parts } = this.node
     if (!this.isLive(id)) return `${id} is not in contact with the leader`
+    if (this.neverVotes(id)) return describeNonVoter(id)
     // It would stop at the entry that makes it a voter, and the quorum would count on it.
     if (mayLackLevel(this.node, id)) return `${id} has not announced a version that is new enough for this cluster`
     const lag = log.last - this.replication.match(id)

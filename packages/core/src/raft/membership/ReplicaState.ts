@@ -1,7 +1,8 @@
 /** What the roles share with the fibers of a replica (`replicas/`), which find its cluster and close it. */
 import type { Effect } from "effect"
 import type { ReplicaStatus } from "../../DistKvStatus.ts"
-import type { PeerMessageOf } from "../../domain/PeerMessage.ts"
+import type { NodeId } from "../../domain/Identity.ts"
+import type { DiskKind, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { Term } from "../../domain/Position.ts"
 
 export interface ReplicaSettings {
@@ -15,12 +16,19 @@ export interface ReplicaSettings {
   readonly replaceAfterMs: number
   readonly forgetAfterMs: number
   readonly ephemeral: boolean
+  readonly voter: boolean
+  /** Absent if it is unknown, or does not matter (`replicas/OwnDisk.ts`). */
+  readonly disk?: DiskKind | undefined
   readonly zone: string | null
 }
 
 export interface ReplicaState extends ReplicaSettings {
   /** Milliseconds since 1970, only to show when a change was made. */
   readonly wallClock: () => number
+  /** As in the node's durable identity. */
+  declinedVote: boolean
+  /** What other replicas have said of their disks (`Disks.ts`). */
+  readonly disks: Map<NodeId, DiskKind>
   /** True while the node closes, or expects to. */
   isLeaving: boolean
   /** The number of closes and signals that `isLeaving` stands for. */

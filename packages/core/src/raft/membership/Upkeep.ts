@@ -9,8 +9,9 @@ import { hasFeature, type Membership } from "../../domain/Membership.ts"
 import type { Replication } from "../log/Replication.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { type Change, forget, promote, standBy } from "../rules/Reconfiguration.ts"
-import { type Condition, planUpkeep, type Step } from "../rules/Upkeep.ts"
+import { type Condition, planForgetting, planUpkeep, type Step } from "../rules/Upkeep.ts"
 import type { Departures } from "./Departures.ts"
+import { findDisk } from "./Disks.ts"
 import type { PromotionCheck } from "./PromotionCheck.ts"
 import { listClosed, withClosed } from "./TombstoneNotes.ts"
 import { findNewZones, findZone } from "./Zones.ts"
@@ -76,8 +77,15 @@ export class Upkeep {
   }
 
   /** The change to make now, if any. Called with a heartbeat whose round has begun, but has not been sent yet. */
-  next(expect: number): Change | null {
+  next(expect: number | null): Change | null {
     const { membership } = this.node
+    const returning = membership.members.find(({ id, standing }) =>
+      standing === "learner" && this.promotion.reports.get(id)?.voter === true
+    )
+    if (returning !== undefined) {
+      return standBy(membership, returning.id, { isLive: this.promotion.isLive, force: false })
+    }
+    if (expect === null) return this.forgetNonVoter()
     const before = membership.upkeep ?? { expect, changeCount: 0, changes: [] }
     const zones = findNewZones(this.node, this.promotion)
     if (membership.upkeep?.expect !== expect || zones !== null) {
@@ -115,19 +123,39 @@ export class Upkeep {
     return { _tag: "Change", membership: { ...withClosed(change.membership, listClosed(change.membership)), upkeep } }
   }
 
-  private plan(expect: number): Step | null {
-    const { id: leader, membership, parts, replica } = this.node
-    if (replica === null) return null
+  /** A cluster without a number of voters, such as a lone replica, drops no other learners. */
+  private forgetNonVoter(): Change | null {
+    const { membership, parts, replica } = this.node
+    const nonVoters = membership.members.filter(({ id, standing }) =>
+      standing !== "voter" && this.promotion.neverVotes(id)
+    )
+    if (replica === null || nonVoters.length === 0) return null
+    const conditionOf = this.readConditions()
+    const known = nonVoters.map((member) => ({ ...member, ...conditionOf(member.id) }))
+    const step = planForgetting(known, { ...replica, lateMs: parts.electionTimeout })
+    return step === null ? null : forget(membership, step.member)
+  }
+
+  private readConditions(): (id: NodeId) => Condition {
+    const { membership } = this.node
     const connected = listConnected(this.node)
-    const conditionOf = (id: NodeId): Condition => ({
+    return (id) => ({
       silentMs: this.silences.get(id)?.ms ?? 0,
       isConnected: connected.has(id),
       isLeaving: this.departures.isLeaving(id),
       goingMs: this.departures.goingMs(id),
       zone: findZone(membership, id),
+      disk: findDisk(this.node, id),
+      neverVotes: this.promotion.neverVotes(id),
       isFit: connected.has(id) && this.promotion.reports.get(id)?.full === false &&
         this.promotion.isReady(id, connected)
     })
+  }
+
+  private plan(expect: number): Step | null {
+    const { id: leader, membership, parts, replica } = this.node
+    if (replica === null) return null
+    const conditionOf = this.readConditions()
     const { forgetAfterMs, replaceAfterMs } = replica
     const limits = { expect, lateMs: parts.electionTimeout, replaceAfterMs, forgetAfterMs }
     const step = planUpkeep(membership, leader, conditionOf, limits) ?? this.departures.planShrinking()

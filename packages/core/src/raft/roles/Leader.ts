@@ -227,7 +227,7 @@ export class Leader implements Leadership, RoleBehaviour {
         this.space.reported(from, message.space)
         this.leases.downtime?.reported(from, message.wallMs)
         node.reportedLevels.set(from, message.level ?? 1)
-        this.changes.promotion.reports.set(from, message)
+        this.changes.promotion.reported(from, message)
         return this.departures.reply(from, this.log.isSettled)
       case "StateDigest":
         if (message.term === node.term) this.digestCheck.receive(from, message)

@@ -33,9 +33,13 @@ export const chooseSurplus = <A extends Located>(
   voters: ReadonlyArray<Located>
 ): A | undefined => rank(candidates, voters).at(-1)
 
-/** `count` of the candidates, or all if there are fewer. Their order has no influence. */
-export const chooseSpread = <A extends Located>(candidates: ReadonlyArray<A>, count: number): ReadonlyArray<A> => {
-  const chosen: Array<A> = []
+/** `count` of the candidates, or all if there are fewer, beginning with `first`. Their order has no influence. */
+export const chooseSpread = <A extends Located>(
+  candidates: ReadonlyArray<A>,
+  count: number,
+  first: ReadonlyArray<A> = []
+): ReadonlyArray<A> => {
+  const chosen: Array<A> = [...first]
   while (chosen.length < count) {
     const next = chooseNext(candidates.filter((one) => !chosen.includes(one)), chosen)
     if (next === undefined) break

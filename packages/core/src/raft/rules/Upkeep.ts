@@ -8,10 +8,12 @@
  *
  * Invariant: a vote is taken only if a learner is ready to get it, if there are too many voters, or if a voter closes
  * that does not come back. A learner that closes, or joined as one on purpose, is never promoted.
+ * A learner on a fleeting disk never gets the vote of a member on a lasting one (I231).
  * `Shrinking.ts` has the rule for voters that close and keep their disks.
  */
 import type { NodeId } from "../../domain/Identity.ts"
 import type { Member, MemberChange, Membership } from "../../domain/Membership.ts"
+import type { DiskKind } from "../../domain/PeerMessage.ts"
 import { chooseNext, chooseSurplus, improvesSpread, type Located } from "./Spread.ts"
 
 /** A leader's knowledge of a member. */
@@ -24,6 +26,9 @@ export interface Condition {
   /** The time since it has said that it closes and does not come back; null if it has not. */
   readonly goingMs: number | null
   readonly zone: string | null
+  readonly disk: DiskKind | undefined
+  /** It has said that it runs with `voter: false`. */
+  readonly neverVotes: boolean
   /** For a learner: it has caught up, has disk space, and every live voter reaches it. */
   readonly isFit: boolean
 }
@@ -56,6 +61,10 @@ const bySilence = (a: Known, b: Known): number => b.silentMs - a.silentMs
 const isAway = ({ isConnected, silentMs }: Known, { lateMs }: UpkeepLimits): boolean =>
   silentMs >= lateMs || !isConnected
 
+const isFleeting = ({ disk }: Known): boolean => disk === "fleeting"
+
+const isLasting = ({ disk }: Known): boolean => disk === "lasting"
+
 const demote = ({ id }: Known, reason: string): Step => ({ action: "demoted", member: id, reason })
 
 /** Null if nothing is to be done. `leader` is never demoted: it must hand over leadership first. */
@@ -69,10 +78,12 @@ export const planUpkeep = (
   const voters = members.filter(({ standing }) => standing === "voter")
   const learners = members.filter(({ standing }) => standing !== "voter")
   const ready = members.filter(({ isFit, isLeaving, standing }) => standing === "joining" && isFit && !isLeaving)
+  const eligible = [...voters, ...ready].some(isLasting) ? ready.filter((one) => !isFleeting(one)) : ready
   const step = voters.length > limits.expect
     ? dropSurplus(voters, leader, limits)
-    : fillPlace(membership, voters, ready, limits) ?? shrink(voters, learners, leader, limits)
-  return step ?? forgetLearner(learners, limits)
+    : fillPlace(membership, voters, eligible, limits) ?? replaceFleeting(voters, ready, limits) ??
+      shrink(voters, learners, leader, limits)
+  return step ?? planForgetting(learners, limits)
 }
 
 const dropSurplus = (voters: ReadonlyArray<Known>, leader: NodeId, limits: UpkeepLimits): Step | null => {
@@ -83,7 +94,8 @@ const dropSurplus = (voters: ReadonlyArray<Known>, leader: NodeId, limits: Upkee
   const leaving = others.find(({ isLeaving }) => isLeaving)
   if (leaving !== undefined) return demote(leaving, "it is closing")
   if (voters.some(({ isLeaving }) => isLeaving)) return null
-  const last = chooseSurplus(others, voters)
+  const last = chooseSurplus(voters.some(isLasting) ? others.filter(isFleeting) : [], voters) ??
+    chooseSurplus(others, voters)
   return last === undefined ? null : demote(last, `there are ${voters.length} voters, but ${expect} are expected`)
 }
 
@@ -120,6 +132,24 @@ const fillPlace = (
     : null
 }
 
+/**
+ * Among lasting disks, a learner on a fleeting one can still replace a voter of its own kind. It is promoted first even
+ * if that voter is gone, because nothing tells whose vote a vacant one was.
+ */
+const replaceFleeting = (
+  voters: ReadonlyArray<Known>,
+  ready: ReadonlyArray<Known>,
+  limits: UpkeepLimits
+): Step | null => {
+  const unsteady = voters.filter((voter) => voter.isLeaving || isAway(voter, limits))
+  const replaced = unsteady.find(({ isLeaving, silentMs }) => isLeaving || silentMs >= limits.replaceAfterMs)
+  if (replaced === undefined || voters.length < limits.expect || !unsteady.every(isFleeting)) return null
+  const successor = chooseNext(ready, voters.filter((voter) => voter !== replaced))
+  return successor === undefined
+    ? null
+    : { action: "promoted", member: successor.id, reason: `it takes the place of ${replaced.id}` }
+}
+
 /** Takes the votes of those that do not come back, although no learner is ready. */
 const shrink = (
   voters: ReadonlyArray<Known>,
@@ -141,13 +171,21 @@ const shrink = (
   return next === undefined ? null : demote(next, "it is closing for good, and no learner is ready")
 }
 
-const forgetLearner = (learners: ReadonlyArray<Known>, { forgetAfterMs, lateMs }: UpkeepLimits): Step | null => {
+/** The next of these learners to drop, if any. */
+export const planForgetting = (
+  learners: ReadonlyArray<Known>,
+  { forgetAfterMs, lateMs, replaceAfterMs }: Omit<UpkeepLimits, "expect">
+): Step | null => {
   const silent = learners.filter(({ silentMs }) => silentMs >= lateMs).sort(bySilence)
   const [longest] = silent
   if (longest === undefined) return null
   const forget = (reason: string): Step => ({ action: "forgotten", member: longest.id, reason })
   const closed = silent.find(({ goingMs, isConnected }) => goingMs !== null && !isConnected)
   if (closed !== undefined) return { action: "forgotten", member: closed.id, reason: "it has closed for good" }
+  const dead = silent.find(({ isConnected, neverVotes, silentMs }) =>
+    neverVotes && !isConnected && silentMs >= replaceAfterMs
+  )
+  if (dead !== undefined) return { action: "forgotten", member: dead.id, reason: "it never votes, and is gone" }
   if (longest.silentMs >= forgetAfterMs) return forget(`it has been silent for ${seconds(longest.silentMs)}`)
   return silent.length > mostSilentLearners ? forget(`more than ${mostSilentLearners} learners are silent`) : null
 }

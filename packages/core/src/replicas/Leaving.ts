@@ -106,7 +106,7 @@ const awaitsRelease = (node: NodeState, replica: ReplicaState, elapsed: Elapsed,
     (sinceChange < waits.others && departures.closing.some((id) => id !== node.id && connected.has(id)))
 }
 
-const beginLeaving = (replica: ReplicaState): void => {
+export const beginLeaving = (replica: ReplicaState): void => {
   replica.reasonsToLeave++
   replica.isLeaving = true
 }

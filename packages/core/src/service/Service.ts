@@ -9,7 +9,7 @@ import type { RaftNode } from "../node/RaftNode.ts"
 import { leaseOver } from "../recipes/leases/HeldLease.ts"
 import { modifyOver } from "../recipes/Modify.ts"
 import { withRecipes } from "../recipes/Recipes.ts"
-import { expectClose } from "../replicas/Leaving.ts"
+import { beginLeaving, expectClose } from "../replicas/Leaving.ts"
 import { withCapturedArguments } from "../requests/CapturedCalls.ts"
 import { deadlineOf } from "../requests/Requests.ts"
 import { placeOf } from "../requests/SessionChecks.ts"
@@ -75,6 +75,7 @@ const makeNodeCalls = (
   durations: calls.counters.durations,
   nextChange: () => nextChange(node.state),
   expectClose: expectClose(node),
+  confirmClose: () => node.state.replica === null ? undefined : beginLeaving(node.state.replica),
   beginClose: Effect.suspend(() => node.state.replica?.beginClose ?? Effect.void),
   expectsClose: () => node.state.replica?.isLeaving === true
 })

@@ -1,28 +1,43 @@
 /**
- * Keeps the quorum for clients that finish their work after a stop signal. When all replicas stop at once, the first
+ * Keeps the quorum for services that finish their work after a stop signal. When all replicas stop at once, the first
  * two that are done would otherwise leave the third one's workers without a Redis.
  *
- * Each replica tells the others how it uses Redis. `announce` must run regularly, and `awaitOthers` when it begins to
- * close. It then counts as idle, so no two replicas wait for each other.
+ * Each replica tells the others its phase. `announce` must run regularly, and `awaitOthers` when it begins to close.
+ *
+ * Invariant (I232): a voter waits only for a peer that has had a stop signal and is not closing yet, so no two replicas
+ * wait for each other. The wait of an ephemeral voter is always bounded, because it has yet to seal the bucket.
  */
 import type { Shutdown, Status } from "@distkv/core"
 import { Effect } from "effect"
 import type { Channels } from "../forwarding/Channels.ts"
 
-/** A replica is `idle` without clients, and `draining` if it still has some after its stop signal. */
-const Use = { idle: 0, serving: 1, draining: 2 } as const
+/**
+ * After its stop signal, a replica is `draining` while it has clients, and otherwise `unconnected`: its service may
+ * connect for each request. Versions up to 0.6.0 know only the first two, and announce 0 without clients.
+ */
+const Phase = { serving: 1, draining: 2, unconnected: 3, closing: 4 } as const
 
 export interface StopOptions {
-  /** True from a stop signal on, unless the process outlives it. */
+  /** True from a stop signal on, unless the process outlives it by a minute. */
   readonly expectsClose: () => boolean
+  /** Keeps the node from standing for a vote again, however long it waits. */
+  readonly confirmClose: () => void
   /** The option `shutdownTimeout`. */
   readonly timeoutMs: number | undefined
   readonly isEphemeral: boolean
+  /** True under `distkv run`, whose command may take any time to stop. */
+  readonly runsCommand: boolean
 }
 
-/** The times that the jobs of `kv.queue` get by default. An ephemeral voter has yet to save the data. */
-const defaultTimeoutMs = 20_000
-const ephemeralMs = 2500
+/** The default limits, in milliseconds. */
+const limits = {
+  /** Inside a service, these are the times that the jobs of `kv.queue` get. */
+  embedded: 20_000,
+  embeddedEphemeral: 2500,
+  ephemeralCommand: 30_000,
+  /** For a peer without clients, which may well hang. Docker kills a container after 10 s. */
+  ephemeralUnconnected: 5000
+}
 /** The signals of a stop of all replicas may be this far apart. */
 const spreadMs = 1000
 const pollMs = 50
@@ -32,6 +47,7 @@ export class DrainingPeers {
   readonly #options: StopOptions
   readonly #now: () => number
   #signalledAt: number | null = null
+  #expectedClose = false
   #isClosing = false
 
   constructor(channels: Channels, options: StopOptions, now: () => number) {
@@ -41,12 +57,15 @@ export class DrainingPeers {
   }
 
   announce(clients: number): void {
-    this.#signalledAt = this.#options.expectsClose() ? this.#signalledAt ?? this.#now() : null
-    const isIdle = clients === 0 || this.#isClosing
-    this.#channels.announce(isIdle ? Use.idle : this.#signalledAt === null ? Use.serving : Use.draining)
+    const expectsClose = this.#options.expectsClose()
+    if (expectsClose && !this.#expectedClose) this.#signalledAt = this.#now()
+    if (!expectsClose && !this.#options.runsCommand) this.#signalledAt = null
+    this.#expectedClose = expectsClose
+    const stopping = clients > 0 ? Phase.draining : Phase.unconnected
+    this.#channels.announce(this.#isClosing ? Phase.closing : this.#signalledAt === null ? Phase.serving : stopping)
   }
 
-  /** Waits while this replica votes and another one drains. A close without a signal does not wait. */
+  /** Waits while another replica stops, and needs this one's vote. A close without a signal does not wait. */
   readonly awaitOthers = Effect.fnUntraced(
     { self: this },
     function*(this: DrainingPeers, status: Effect.Effect<Status, Shutdown>): Effect.fn.Return<void, Shutdown> {
@@ -54,17 +73,26 @@ export class DrainingPeers {
       this.announce(0)
       const since = this.#signalledAt
       if (since === null) return
-      const { isEphemeral, timeoutMs } = this.#options
-      const mustSaveAt = isEphemeral && timeoutMs === undefined ? this.#now() + ephemeralMs : Infinity
-      const deadline = Math.min(since + (timeoutMs ?? defaultTimeoutMs), mustSaveAt)
+      const { confirmClose, isEphemeral, timeoutMs } = this.#options
+      confirmClose()
+      const deadline = this.#findDeadline(since)
+      const unconnectedMs = isEphemeral && timeoutMs === undefined ? limits.ephemeralUnconnected : Infinity
+      let owesNote = true
       while (true) {
         const { members, nodeId } = yield* status
-        if (!members.some(({ id, standing }) => id === nodeId && standing === "voter")) return
-        const isDraining = this.#channels.isAnnounced(Use.draining)
+        const voters = members.filter(({ standing }) => standing === "voter")
+        if (!voters.some(({ id }) => id === nodeId)) return
+        const isDraining = this.#channels.isAnnounced(Phase.draining) ||
+          (this.#now() < since + unconnectedMs && this.#channels.isAnnounced(Phase.unconnected))
+        const isNeeded = isDraining && !this.#isQuorumStaying(voters)
         const maySoonDrain = this.#now() < Math.min(since + spreadMs, deadline) &&
-          this.#channels.isAnnounced(Use.serving)
-        if (!isDraining && !maySoonDrain) return
+          this.#channels.isAnnounced(Phase.serving)
+        if (!isNeeded && !maySoonDrain) return
         if (this.#now() >= deadline) break
+        if (owesNote && this.#now() > since + spreadMs) {
+          owesNote = false
+          yield* Effect.logInfo("this voter stays for the services of other replicas, which are still stopping")
+        }
         yield* Effect.sleep(pollMs)
       }
       yield* Effect.logWarning(
@@ -73,4 +101,17 @@ export class DrainingPeers {
       )
     }
   )
+
+  #findDeadline(signalledAt: number): number {
+    const { isEphemeral, runsCommand, timeoutMs } = this.#options
+    if (timeoutMs !== undefined) return signalledAt + timeoutMs
+    if (runsCommand) return isEphemeral ? signalledAt + limits.ephemeralCommand : Infinity
+    return Math.min(signalledAt + limits.embedded, isEphemeral ? this.#now() + limits.embeddedEphemeral : Infinity)
+  }
+
+  /** A voter that has had its signal does not count, since two of them could each leave the waiting to the other. */
+  #isQuorumStaying(voters: Status["members"]): boolean {
+    const staying = voters.filter(({ connected, id }) => connected && this.#channels.readNotice(id) <= Phase.serving)
+    return staying.length > voters.length / 2
+  }
 }

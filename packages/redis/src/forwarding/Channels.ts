@@ -147,6 +147,11 @@ export class Channels {
     return [...this.#lanes].some((lane) => lane.notice === notice)
   }
 
+  /** The last notice of a member; 0 if there is no lane to it. */
+  readNotice(peer: string): number {
+    return this.#findLane(peer)?.notice ?? 0
+  }
+
   hasLane(peer: string): boolean {
     return this.#findLane(peer) !== undefined
   }

@@ -29,10 +29,50 @@ it.for([0, 600])("they serve it until it has drained, if its signal comes %i ms 
   cluster.signalled.add(last)
   sim.run(10_000)
   assert.deepStrictEqual(cluster.ask(client, "INCR a", "QUIT"), [1, "+OK"])
+  sim.node(last).close()
   assert.isBelow(measureClose(), 15_000)
 })
 
-it("they do not wait for a replica that stays", () => assert.isBelow(closeTwo().measureClose(), 5000))
+it.for([true, false])("they stay for a service between two connections (I232; runsCommand: %s)", (runsCommand) => {
+  const { client, cluster, last, sim } = closeTwo({ stop: { runsCommand } })
+  cluster.ask(client, "QUIT")
+  cluster.signalled.add(last)
+  sim.run(15_000)
+  assert.deepStrictEqual(cluster.ask(cluster.connect(last), "INCR a"), [1])
+})
+
+it("they stay for a command without a limit, also once its node no longer expects to close (I232)", () => {
+  const { client, cluster, last, measureClose, sim } = closeTwo({ stop: { runsCommand: true } })
+  cluster.signalled.add(last)
+  sim.run(60_000)
+  cluster.signalled.clear()
+  sim.run(30_000)
+  assert.deepStrictEqual(cluster.ask(client, "INCR a"), [1])
+  sim.node(last).close()
+  assert.isBelow(measureClose(), 98_000)
+})
+
+it("a voter does not stay if those without a signal are a quorum (I232)", () => {
+  const cluster = new RedisCluster({ nodes: 5, stop: { runsCommand: true } })
+  const { sim } = cluster
+  cluster.awaitOwner()
+  const client = cluster.connect("n1")
+  cluster.signalled.add("n1").add("n2")
+  sim.node("n2").close()
+  sim.until("it has closed", () => !sim.node("n2").isRunning, 5000)
+  assert.deepStrictEqual(cluster.ask(client, "INCR a"), [1])
+})
+
+it("ephemeral voters close before Docker's kill, if a command hangs without a connection (I232)", () => {
+  const { client, cluster, last, measureClose } = closeTwo({ stop: { runsCommand: true, isEphemeral: true } })
+  cluster.ask(client, "QUIT")
+  cluster.signalled.add(last)
+  assert.closeTo(measureClose(), 7000, 2000)
+})
+
+it.for([true, false])("they do not wait for a replica that stays (runsCommand: %s)", (runsCommand) => {
+  assert.isBelow(closeTwo({ stop: { runsCommand } }).measureClose(), 5000)
+})
 
 it("they do not wait for a replica that crashes while it drains", () => {
   const { cluster, last, measureClose, sim } = closeTwo()
@@ -47,6 +87,8 @@ it("they do not wait for a replica that crashes while it drains", () => {
 it.for(
   [
     [{}, 20_000],
+    [{ runsCommand: true, isEphemeral: true }, 30_000],
+    [{ runsCommand: true, timeoutMs: 8000 }, 8000],
     [{ isEphemeral: true }, 2500],
     [{ isEphemeral: true, timeoutMs: 8000 }, 8000]
   ] as const

@@ -216,6 +216,8 @@ export class RedisCluster {
         expectsClose: () => this.signalled.has(id),
         timeoutMs: undefined,
         isEphemeral: false,
+        runsCommand: false,
+        confirmClose: () => findNodeCalls(kv)!.confirmClose!(),
         ...options.stop
       }
       const readLevel = (): number => findNodeCalls(kv)!.readLevel()

@@ -157,7 +157,8 @@ const surroundings: Definitions = {
   shutdownTimeout: {
     text: duration,
     ways: ["distkv run", "distkv/register"],
-    flag: "How long after a stop signal a voter stays for the commands of other replicas that stop too (default: 30s)"
+    flag: "How long after a stop signal a voter stays for the commands of other replicas that stop too " +
+      "(default: no limit; 30s with --ephemeral)"
   },
   readyFile: { text: file, flag: "Write the node's addresses to this file, as JSON, once it is listening" },
   otlpEndpoint: {

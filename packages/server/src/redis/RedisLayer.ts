@@ -33,7 +33,9 @@ const leastLogBytes = 8192 * KiB
 export const withRedis = <Services>(
   node: Layer.Layer<Services | DistKv, StartError>,
   options: Omit<ServerOptions, "dataDir">,
-  { operatorToken, redisPassword, shutdownMs }: Partial<LocalOptions> & Pick<GateOptions, "operatorToken"> = {}
+  { operatorToken, redisPassword, runsCommand = false, shutdownMs }:
+    & Partial<LocalOptions>
+    & Pick<GateOptions, "operatorToken"> = {}
 ): Layer.Layer<Services | DistKv, StartError> =>
   Layer.effectContext(Effect.gen(function*() {
     const plan = yield* planRedis(options)
@@ -68,6 +70,8 @@ export const withRedis = <Services>(
     const logInFor = yield* openLogins(gate, redisPassword, plan.password)
     const stop = {
       expectsClose: () => findNodeCalls(kv)?.expectsClose?.() === true,
+      confirmClose: () => findNodeCalls(kv)?.confirmClose?.(),
+      runsCommand,
       timeoutMs: shutdownMs,
       isEphemeral: (settings?.ephemeral ?? options.ephemeral) === true
     }

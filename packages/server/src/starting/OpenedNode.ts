@@ -61,7 +61,8 @@ export const openNode = Effect.fnUntraced(function*(
   given: ServerOptions,
   servesHttp: boolean,
   terms: string | null,
-  shutdownMs: number | undefined
+  shutdownMs: number | undefined,
+  runsCommand: boolean = false
 ): Effect.fn.Return<OpenedNode, StartError, Scope.Scope> {
   trackDiskThreads()
   const options = yield* takeOptions(given)
@@ -73,7 +74,7 @@ export const openNode = Effect.fnUntraced(function*(
     const redisPassword = (options.redis ?? false) === false
       ? undefined
       : yield* (yield* ownPassword).chooseOwnPassword(terms === null ? null : plan.options.dataDir)
-    const local = { terms: terms === null ? null : Redacted.make(terms), shutdownMs, redisPassword }
+    const local = { terms: terms === null ? null : Redacted.make(terms), shutdownMs, runsCommand, redisPassword }
     const built = yield* buildNode({ ...plan, local }, toLayer)
     return { ...built, redisUrl: yield* readRedisUrl(Context.get(built.context, DistKv), redisPassword) }
   })

@@ -36,6 +36,8 @@ export interface NodeCalls extends DirectCalls, ServerCalls {
   readonly expectClose?: Effect.Effect<void>
   /** Runs the first part of the close early: a replica hands over its vote, and still serves. The close must follow. */
   readonly beginClose?: Effect.Effect<void>
+  /** Keeps the node from standing for a vote again after `expectClose`. The close must follow. */
+  readonly confirmClose?: () => void
   /** True for a replica during `expectClose`, and during its close. */
   readonly expectsClose?: () => boolean
 }

@@ -32,7 +32,6 @@ export interface OwnNode {
 }
 
 const refusalPollMs = 1000
-const defaultShutdownMs = 30_000
 
 /** The node closes with the scope. `earlierUrl` is that of the node before a takeover. */
 export const startNode = Effect.fnUntraced(function*(
@@ -53,7 +52,8 @@ export const startNode = Effect.fnUntraced(function*(
       ),
       (terms.http ?? false) !== false,
       encodeTerms(terms),
-      millisOf(flags.shutdownTimeout ?? defaultShutdownMs)
+      flags.shutdownTimeout === undefined ? undefined : millisOf(flags.shutdownTimeout),
+      true
     ),
     surroundings
   )

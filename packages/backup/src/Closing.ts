@@ -4,8 +4,11 @@
  *
  * Invariant: a seal comes after the last entry of the log, and after the last answer of the node. Before it, all
  * objects that a restore needs were found in the bucket, or were replaced by a snapshot (I152).
+ *
+ * If an ephemeral voter cannot write these records, its close fails (I233). A finalizer has no errors, so the
+ * `StorageFailed` is a defect of the node's scope.
  */
-import type { SnapshotUnwritten } from "@distkv/core"
+import { type SnapshotUnwritten, StorageFailed } from "@distkv/core"
 import { BucketFailed } from "@distkv/core/internal/backup"
 import { Effect } from "effect"
 import type { AppendError } from "./Appender.ts"
@@ -113,7 +116,11 @@ export const closeChain = Effect.fnUntraced(function*(
       ? yield* Effect.logInfo(`sealed the backup in ${url}: the next replicas start from it`)
       : undefined
   }
-  yield* seals
-    ? Effect.logError(`the backup in ${url} was not sealed, and may lack the last writes: ${reason}`)
-    : Effect.logWarning(`the backup in ${url} may lack the last writes until a leader adds them: ${reason}`)
+  if (!isEphemeral || !ownMembership.isVoter) {
+    return yield* Effect.logWarning(`the backup in ${url} may lack the last writes until a leader adds them: ${reason}`)
+  }
+  const message = `the backup in ${url} was not sealed, and may lack the last writes: ${reason}. If this data ` +
+    "directory still exists, start the node on it again once the bucket works"
+  yield* Effect.logError(message)
+  return yield* Effect.die(new StorageFailed({ message, replaceNode: false }))
 })

@@ -8,7 +8,11 @@ export const openUntilIdle = async (options: NodeOptions): Promise<DistKv> => {
   const kv = await open({ ...options, thread: true })
   const stopWaiting = awaitIdleProcess(() => {
     stopWaiting()
-    void kv.close()
+    kv.close().catch((error: unknown) => {
+      // The program may have a listener for unhandled rejections that only logs them.
+      process.exitCode ||= 1
+      throw error
+    })
   })
   return kv
 }

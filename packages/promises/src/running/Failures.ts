@@ -1,5 +1,5 @@
 /** Turns the failures of Effects into the errors that callers get. */
-import { InvalidRequest } from "@distkv/core/internal/contract"
+import { InvalidRequest, StorageFailed } from "@distkv/core/internal/contract"
 import { Cause, Exit, Option } from "effect"
 import { type Applied, DistKvError, type ErrorFields } from "../api/DistKvError.ts"
 import { StoredEntry } from "./Entries.ts"
@@ -49,6 +49,13 @@ export const orThrow = <A>(checked: A | InvalidRequest): A => {
 
 export const findFailure = <E>(exit: Exit.Exit<unknown, E>): E | undefined =>
   Exit.isSuccess(exit) ? undefined : Option.getOrUndefined(Cause.findErrorOption(exit.cause))
+
+/** A node that cannot save its data while it closes reports that as a defect, because finalizers have no errors. */
+export const unwrapClose = (exit: Exit.Exit<void>): void => {
+  const defect = Exit.isFailure(exit) ? Cause.squash(exit.cause) : undefined
+  if (defect instanceof StorageFailed) throw toError(defect)
+  unwrap(exit)
+}
 
 const interrupted: Failure = { _tag: "Shutdown", message: "the store has stopped during the call", applied: "unknown" }
 

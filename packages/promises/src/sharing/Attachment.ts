@@ -2,7 +2,7 @@
 import { findCallbacks, serviceOverChannels } from "@distkv/client/internal"
 import { describeThrown } from "@distkv/core/internal/contract"
 import type { Visit } from "@distkv/server/internal"
-import { Deferred, Effect, Latch, Schedule, type Scope } from "effect"
+import { Deferred, Effect, Exit, Fiber, Latch, Schedule, type Scope } from "effect"
 import type { Service } from "../calls/Service.ts"
 import type { Build, Started } from "../starting/Start.ts"
 import { checkTerms, type Directory, findNode } from "./Directory.ts"
@@ -38,7 +38,10 @@ export class Attachment {
     const { path, steps } = this.#directory
     const name = `the node in ${path}`
     yield* Effect.addFinalizer(() => Deferred.succeed(this.#stopped, undefined))
-    yield* Effect.forkScoped(Effect.andThen(this.#first.ended, Effect.forever(this.#follow())))
+    const following = yield* Effect.forkScoped(Effect.andThen(this.#first.ended, Effect.forever(this.#follow())))
+    // After a takeover, that fiber closes the node, which can fail.
+    const ended = Effect.andThen(Fiber.interrupt(following), Fiber.await(following))
+    yield* Effect.addFinalizer(() => Effect.flatMap(ended, (exit) => Exit.hasDies(exit) ? exit : Effect.void))
     const dial = Effect.tryPromise(() => steps.openChannel(path, name))
     const dialPatiently = Effect.retry(Effect.andThen(this.#isThere.await, dial), redialing)
     const open = (signal: AbortSignal) => Effect.runPromise(dialPatiently, { signal })

@@ -44,7 +44,10 @@ const findDrains = (): Set<Promise<unknown>> => (process as { [shared]?: Set<Pro
 const closeAll = (stores: Iterable<Store>): Promise<unknown> =>
   Promise.all([...stores].map((store) => {
     store.workers.state = "ending"
-    return store.close().catch(outlast)
+    return store.close().catch((error: unknown) => {
+      process.exitCode ||= 1
+      outlast(error)
+    })
   }))
 
 class Shutdown {

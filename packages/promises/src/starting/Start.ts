@@ -25,7 +25,7 @@ import { makeMonitoringCalls } from "../calls/MonitoringCalls.ts"
 import { makeQueueCall } from "../calls/QueueCalls.ts"
 import type { Direct, Service } from "../calls/Service.ts"
 import { makeTransactionCall } from "../calls/TransactionCalls.ts"
-import { closedMeanwhile, type Failure, invalid, toError, unwrap } from "../running/Failures.ts"
+import { closedMeanwhile, type Failure, invalid, toError, unwrap, unwrapClose } from "../running/Failures.ts"
 import { keepAlive, storeClock } from "../running/KeepAlive.ts"
 import { Runner } from "../running/Runner.ts"
 import { splitSignal } from "../running/Signals.ts"
@@ -128,7 +128,7 @@ export const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: 
   const close = async (options?: CloseOptions): Promise<void> => {
     const timeoutMs = readCloseTimeout(options)
     // Closing begins after the assignment, because it aborts signals whose listeners may call `close` again.
-    unwrap(await (closed ??= keepAlive(Promise.resolve().then(() => runner.close(service, timeoutMs)))))
+    unwrapClose(await (closed ??= keepAlive(Promise.resolve().then(() => runner.close(service, timeoutMs)))))
   }
   return {
     ...makeReads(kv, runner, direct),

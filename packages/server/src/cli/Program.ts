@@ -1,5 +1,5 @@
 /** The whole command line, and the code that runs it. */
-import { version } from "@distkv/core"
+import { isStorageFailed, version } from "@distkv/core"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Effect, Exit, Layer } from "effect"
 import { CliConfig, CliError, CliOutput, Command, GlobalFlag } from "effect/cli"
@@ -27,7 +27,7 @@ import { watchCommand } from "./commands/WatchCommand.ts"
 import { queuesCommand, workflowsCommand } from "./commands/WorkflowCommands.ts"
 import { CompletionsFlag } from "./Completions.ts"
 import { withDotEnv } from "./DotEnvVariables.ts"
-import { ExitStatus, statusForExit } from "./ExitStatus.ts"
+import { ExitStatus, failed, statusForExit } from "./ExitStatus.ts"
 import { failureJson, failureLine, wantsJson } from "./Failure.ts"
 import { Json } from "./Flags.ts"
 import { VariableReporter } from "./FlagVariables.ts"
@@ -103,6 +103,8 @@ export const run = Effect.fnUntraced(function*(args: ReadonlyArray<string>): Eff
   const notices: Array<string> = []
   const collectIn = (list: Array<string>) => (text: string) => Effect.sync(() => void list.push(text))
   const exit = yield* Command.runWith(command, { version })(args).pipe(
+    // A node that cannot save its data while it closes can only report that as a defect, but it is no bug.
+    Effect.catchDefect((defect) => isStorageFailed(defect) ? failed(defect.message) : Effect.die(defect)),
     Effect.andThen(checkOutput),
     withDotEnv(args),
     Effect.provide(services(json)),

@@ -5,7 +5,7 @@
  * every wrapper that forwards it (npm, the restart on the pinned Node). So signals within half a second of the first
  * count as one, even if a busy process handles them later.
  */
-import { Effect, type Scope } from "effect"
+import { Effect, Exit, Fiber, type Scope } from "effect"
 import { constants } from "node:os"
 
 export const stopSignals = ["SIGINT", "SIGTERM"] as const
@@ -18,10 +18,16 @@ export const duplicateSignalMs = 500
 
 /**
  * Runs `program` until it ends. A stop signal interrupts it, so that its scope closes in order. So does the end of a
- * parent process that started this one with a message channel.
+ * parent process that started this one with a message channel. A defect during that close is not dropped.
  */
 export const untilStopped = <A, E, R>(program: Effect.Effect<A, E, R>): Effect.Effect<A | void, E, R> =>
-  Effect.raceFirst(program, Effect.asVoid(stopSignal))
+  Effect.flatMap(Effect.forkChild(program), (running) => {
+    const stop = Effect.andThen(Effect.andThen(stopSignal, Fiber.interrupt(running)), Effect.never)
+    return Effect.flatMap(
+      Effect.raceFirst(Fiber.await(running), stop),
+      (exit): Effect.Effect<A | void, E> => Exit.hasInterrupts(exit) && !Exit.hasDies(exit) ? Effect.void : exit
+    )
+  })
 
 /**
  * Runs `program`, which must finish to succeed. A stop signal interrupts it, so that it removes unfinished work. The

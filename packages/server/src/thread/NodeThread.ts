@@ -4,7 +4,7 @@ import { describeThrown, Spans, trackHandle } from "@distkv/core/internal"
 import { Cause, Context, Deferred, Effect, Exit, References, Scope } from "effect"
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from "node:worker_threads"
 import { listLeasesIn } from "../local/StoreHandles.ts"
-import type { NodePlan } from "../plan/ServerPlan.ts"
+import { type NodePlan, settingsOf } from "../plan/ServerPlan.ts"
 import { answerKeys, findGiveKeys, type GiveKeys, withGiveKeys } from "./BucketKeys.ts"
 import { isActive, makeGateMemory, shutGateSync } from "./CommitGate.ts"
 import { type PackedFailure, unpackFailure } from "./Failures.ts"
@@ -25,6 +25,8 @@ interface Parts {
   readonly stats: StatsLine
   readonly gate: Int32Array
   readonly dataDir: string
+  /** True if only a complete close brings the last writes into a bucket before the disk is gone. */
+  readonly mustSave: boolean
   readonly context: Context.Context<never>
   readonly give: GiveKeys | undefined
 }
@@ -92,13 +94,17 @@ export class NodeThread implements ExitingNode {
       const message: Uint8Array | ToService = next.message
       if (ArrayBuffer.isView(message)) continue
       if (message._tag === "Log") writeLastLine(message)
-      if (message._tag === "Closed" && message.failure) this.#writeLastError("closing has failed:", message.failure)
+      if (message._tag === "Closed" && message.failure) {
+        process.exitCode ||= 1
+        this.#writeLastError("closing has failed:", message.failure)
+      }
       isOver ||= message._tag === "Closed" || message._tag === "Stopped"
     }
     return isOver
   }
 
   reportUnclosed(waitedMs: number): void {
+    if (this.#parts.mustSave) process.exitCode ||= 1
     this.#writeLastError(
       `the node has not closed within ${waitedMs / 1000} s of the process's exit, so it ends as in a crash. ` +
         "To give it more time, await close() first"
@@ -205,7 +211,9 @@ export const startThread = Effect.fnUntraced(function*(
   const start = Effect.suspend(() => {
     const { port1, port2 } = new MessageChannel()
     const [near, far] = openStatsLine()
-    const parts = { port: port1, stats: near, gate: settings.gate, dataDir: plan.options.dataDir, context, give }
+    const { backup, dataDir } = plan.options
+    const mustSave = backup !== undefined && settingsOf(plan.options).ephemeral === true
+    const parts = { port: port1, stats: near, gate: settings.gate, dataDir, mustSave, context, give }
     return Effect.map(
       spawn(entry, { ...settings, port: port2, stats: far }),
       (worker) => new NodeThread(worker, parts)

@@ -24,7 +24,7 @@ const makeCurrentSource = (project: string): string => {
   return edit(source, "distkv/register", pathToFileURL(register).href)
 }
 
-const installOldRelease = (project: string, oldRelease: Release, tarball: string | undefined): string => {
+export const installOldRelease = (project: string, oldRelease: Release, tarball: string | undefined): string => {
   const old = `${project}-${oldRelease}`
   installService(old, resolve(tarball ?? packCheckout(`${old}-packed`, checkOut(oldRelease).root)))
   return old

@@ -18,6 +18,7 @@ import { rollBackFromBucket, upgradeAndRollBack } from "./RedisUpgrade.ts"
 import { type Replica, stallMs, startReplicas } from "./Replicas.ts"
 import { fatalLosses, isCrash, readRuns, type Run } from "./Runs.ts"
 import { followRecipe, killService, nest, nestLibraries, sidekiq } from "./RunScenarios.ts"
+import { compareHangs, runJobs, runJobsThroughRollback } from "./voters/VoterScenarios.ts"
 
 export interface Scenario {
   readonly description: string
@@ -237,6 +238,14 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
     description: "the same from 0.6.0, with kills of the owner among mixed versions",
     play: (project, _, oldTarball) => upgradeAndRollBack(project, "0.6.0", oldTarball)
   }],
+  ["run-jobs-0.6.0", {
+    description: "jobs with voter: false get no vote from 0.6.0, nor during an upgrade and a rollback",
+    play: (project, _, oldTarball) => runJobsThroughRollback(project, oldTarball)
+  }],
+  ["run-hang-0.6.0", {
+    description: "with a bucket, a service that hangs at a stop of all costs no more than with 0.6.0",
+    play: (project, _, oldTarball) => compareHangs(project, oldTarball)
+  }],
   ["run-rails-celery", {
     description: "Debian's Rails and Celery outlast kills and freezes",
     play: crashUnderFrameworks
@@ -296,6 +305,10 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
       play: followRecipe(nest, recipe)
     }],
     [`run-sidekiq-${recipe}`, { description: "the same with Debian's Sidekiq", play: followRecipe(sidekiq, recipe) }],
+    [`run-jobs-${recipe}`, {
+      description: "jobs with voter: false run through a rolling update and two stops of all",
+      play: (project) => runJobs(project, recipe)
+    }],
     [`run-kills-${recipe}`, {
       description: "that NestJS is killed ten times, and the other replicas notice nothing",
       libraries: nestLibraries,

@@ -29,7 +29,7 @@ const help =
   --container MIB        run each replica in a memory cgroup of this size. It needs the right to make one
   --tarball FILE         install this file, instead of packing the checkout
   --tarball-0.5.0 FILE   the same for that release, from which redis-upgrade starts
-  --tarball-0.6.0 FILE   the same for redis-upgrade-0.6.0
+  --tarball-0.6.0 FILE   the same for the scenarios that end in 0.6.0
   --dir DIR              the parent of the data directories (default: the system's temporary directory)
   --only NAME            instead, play one of these scenarios with the README's program or with BullMQ:
 

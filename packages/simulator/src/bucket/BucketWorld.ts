@@ -39,6 +39,8 @@ export class BucketWorld {
   readonly links: Array<Link> = []
   /** The reasons of the replicas that have stopped themselves. */
   readonly stops: Array<string> = []
+  /** The replicas whose close has failed, because they could not write their last records. */
+  readonly failedCloses: Array<string> = []
   /** These replicas discover only each other, and the others do not discover them. */
   hidden: ReadonlySet<string> = new Set()
   /** The option `cluster` of new replicas, and that of each replica at its next start. */
@@ -101,6 +103,10 @@ export class BucketWorld {
       this.names.set(node.id, this.name)
       node.onEnd = () => {
         const reason = node.failure === null ? "" : Cause.pretty(node.failure)
+        if (reason.includes("was not sealed")) {
+          this.failedCloses.push(node.id)
+          node.condition = "down"
+        }
         if (reason.includes("is an old copy: s3:")) {
           return this.hasOldVolumes
             ? void this.stops.push(reason)
@@ -223,6 +229,7 @@ export class BucketWorld {
     // A late request may create a number that was pruned.
     if (link.number <= (tail?.number ?? 0)) return
     this.links.push(link)
+    if (this.replicas.view.nonVoters.has(client)) return fail("written with voter: false", "I229")
     if (link.previous !== (tail?.checksum ?? 0)) return fail("forked the chain")
     if (tail === undefined) return
     if (tail.name !== undefined && link.name !== tail.name) return fail("changed the name", "I150")

@@ -23,6 +23,8 @@ export interface ReplicaViewOptions {
   readonly hasBucket: boolean
   /** The longest time from the arrival of a member's answer to a change of the voters that relies on it. */
   readonly freshMs: number
+  /** The level of a replica's program. */
+  readonly readLevel: (id: NodeId) => number
 }
 
 export class ReplicaView extends GlobalView {
@@ -34,6 +36,10 @@ export class ReplicaView extends GlobalView {
   readonly going = new Set<string>()
   /** The other replicas that have begun to close. A run may take out those that are known to be back. */
   readonly closed = new Set<string>()
+  /** The replicas that run with `voter: false`. */
+  readonly nonVoters = new Set<string>()
+  /** The replicas whose disks are known to be fleeting, in a world in which all others are known to last. */
+  readonly fleeting = new Set<string>()
   /** Called when a leader has appended a change of its own. */
   onChange: (view: NodeView) => void = () => {}
   private readonly options: ReplicaViewOptions
@@ -75,8 +81,10 @@ export class ReplicaView extends GlobalView {
   }
 
   override sent(...args: Parameters<GlobalView["sent"]>): void {
-    const [from, , message]: [NodeId, NodeId, PeerMessage, unknown] = args
+    const [from, to, message]: [NodeId, NodeId, PeerMessage, unknown] = args
     if (message._tag === "AppendReply" || message._tag === "LinkReport") this.senders.set(message, from)
+    const isNew = message._tag === "LinkReport" && (message.voter ?? message.disk) !== undefined
+    if (isNew && this.options.readLevel(to) < 3) this.violate("I228", `${to} cannot read the report of ${from}`)
     super.sent(...args)
   }
 
@@ -97,6 +105,7 @@ export class ReplicaView extends GlobalView {
     this.mostMembers = Math.max(this.mostMembers, view.membership.members.length)
     if (view.membership.upkeep?.changeCount === before.upkeep?.changeCount) return
     this.checkChange(view, before)
+    this.checkFitness(view, before)
     this.onChange(view)
   }
 
@@ -104,6 +113,8 @@ export class ReplicaView extends GlobalView {
     const text = Buffer.from(entry.record).toString("latin1")
     this.first ??= text
     if (this.options.checksRaft && text !== this.first) this.violate("I61", `${id} begins the log of a second cluster`)
+    const founder = voterIds(membership).find((one) => this.nonVoters.has(one))
+    if (last === 1 && founder !== undefined) this.violate("I229", `${founder} founds a cluster with voter: false`)
     const voters = voterIds(membership).length
     if (this.options.hasBucket && voters === 1) return
     if (last === 1 && voters !== this.options.expect) this.violate("I62", `${id} founds a cluster of ${voters} voters`)
@@ -132,6 +143,18 @@ export class ReplicaView extends GlobalView {
       if (spares.length >= expect - voters.length) return
       if (this.options.mayShrink) this.checkShrinking(leader, member, voterIds(before))
       else fail("but no learner can take its place")
+    }
+  }
+
+  private checkFitness({ id: leader, membership }: NodeView, before: Membership): void {
+    const [earlier, voters] = [voterIds(before), voterIds(membership)]
+    const promoted = voters.find((id) => !earlier.includes(id)) ?? ""
+    if (this.nonVoters.has(promoted)) this.violate("I228", `${leader} has promoted ${promoted}, which must not vote`)
+    const isFleeting = (id: string): boolean => this.fleeting.has(id)
+    if (earlier.every(isFleeting)) return
+    const replacesItsKind = earlier.some(isFleeting) && earlier.length === membership.upkeep?.expect
+    if (voters.every(isFleeting) || (isFleeting(promoted) && !replacesItsKind)) {
+      this.violate("I231", `${leader} has moved a vote to a fleeting disk: ${earlier.join()} became ${voters.join()}`)
     }
   }
 

@@ -3,6 +3,7 @@ import { type Address, DistKv, type NodeId, type SettingsInput, type Status } fr
 import { type NodeView, voterIds } from "@distkv/core/internal/simulator"
 import { Cause, Effect, Exit } from "effect"
 import { SimulationFailed } from "../SimulationFailed.ts"
+import { readProgramLevel } from "../world/Levels.ts"
 import { SimDisk } from "../world/SimDisk.ts"
 import type { SimHostOptions } from "../world/SimHost.ts"
 import { SimNode, type SimNodeParts } from "../world/SimNode.ts"
@@ -48,6 +49,7 @@ export class ReplicaWorld {
   /** The warnings and errors in the replicas' logs, as `r1 Error: …`. */
   readonly logged: Array<string> = []
   private readonly options: ReplicaWorldOptions
+  private readonly settings = new WeakMap<SimNode, SettingsInput>()
   private made = 0
   private addresses = 0
 
@@ -59,7 +61,8 @@ export class ReplicaWorld {
     this.world.timeline.onText = (node, text) =>
       void (/^(Warn|Error): /.test(text) && this.logged.push(`${node} ${text}`))
     const [mayShrink, hasBucket] = [options.omitsExpect === true || expect < 3, options.hasBucket === true]
-    this.view = new ReplicaView(this.world, { checksRaft, expect, freshMs, hasBucket, mayShrink })
+    const readLevel = (id: NodeId): number => readProgramLevel(this, id)
+    this.view = new ReplicaView(this.world, { checksRaft, expect, freshMs, hasBucket, mayShrink, readLevel })
     this.network = new ReplicaNetwork(this.world, this.view)
     this.network.resolve = () => Effect.succeed(this.all.map(({ address }) => address))
   }
@@ -135,7 +138,18 @@ export class ReplicaWorld {
     if (checksRaft) view.addNode(disk)
     this.replicas.set(id, node)
     this.zones.set(id, all.zone)
+    this.settings.set(node, all)
+    if (all.voter === false) view.nonVoters.add(id)
     return node
+  }
+
+  /** Starts a stopped replica with this value of the option `voter`. */
+  startWithVoter(id: string, voter: boolean): void {
+    const node = this.node(id)
+    Object.assign(this.settings.get(node)!, { voter })
+    if (voter) this.view.nonVoters.delete(id)
+    else this.view.nonVoters.add(id)
+    node.start()
   }
 
   /** Makes and starts replicas. */

@@ -13,9 +13,11 @@ import type { Channels } from "../forwarding/Channels.ts"
 
 /**
  * After its stop signal, a replica is `draining` while it has clients, and otherwise `unconnected`: its service may
- * connect for each request. Versions up to 0.6.0 know only the first two, and announce 0 without clients.
+ * connect for each request. A command that outlives its signal by a minute is `overdue`. It may still be stopping, or
+ * the signal meant something else to it, as SIGQUIT does to Java. Versions up to 0.6.0 know only the first two phases,
+ * and announce 0 without clients.
  */
-const Phase = { serving: 1, draining: 2, unconnected: 3, closing: 4 } as const
+const Phase = { serving: 1, draining: 2, unconnected: 3, closing: 4, overdue: 5 } as const
 
 export interface StopOptions {
   /** True from a stop signal on, unless the process outlives it by a minute. */
@@ -61,7 +63,7 @@ export class DrainingPeers {
     if (expectsClose && !this.#expectedClose) this.#signalledAt = this.#now()
     if (!expectsClose && !this.#options.runsCommand) this.#signalledAt = null
     this.#expectedClose = expectsClose
-    const stopping = clients > 0 ? Phase.draining : Phase.unconnected
+    const stopping = !expectsClose ? Phase.overdue : clients > 0 ? Phase.draining : Phase.unconnected
     this.#channels.announce(this.#isClosing ? Phase.closing : this.#signalledAt === null ? Phase.serving : stopping)
   }
 
@@ -77,14 +79,18 @@ export class DrainingPeers {
       confirmClose()
       const deadline = this.#findDeadline(since)
       const unconnectedMs = isEphemeral && timeoutMs === undefined ? limits.ephemeralUnconnected : Infinity
+      const began = this.#now()
       let owesNote = true
       while (true) {
         const { members, nodeId } = yield* status
         const voters = members.filter(({ standing }) => standing === "voter")
         if (!voters.some(({ id }) => id === nodeId)) return
+        const isOverdue = this.#channels.isAnnounced(Phase.overdue)
         const isDraining = this.#channels.isAnnounced(Phase.draining) ||
-          (this.#now() < since + unconnectedMs && this.#channels.isAnnounced(Phase.unconnected))
-        const isNeeded = isDraining && !this.#isQuorumStaying(voters)
+          (this.#now() < since + unconnectedMs && (isOverdue || this.#channels.isAnnounced(Phase.unconnected)))
+        // An overdue voter may have begun to close at the same moment, and then counts on this one.
+        const mayBeMistaken = isOverdue && this.#now() < began + spreadMs
+        const isNeeded = isDraining && (mayBeMistaken || !this.#isQuorumStaying(voters))
         const maySoonDrain = this.#now() < Math.min(since + spreadMs, deadline) &&
           this.#channels.isAnnounced(Phase.serving)
         if (!isNeeded && !maySoonDrain) return
@@ -109,9 +115,10 @@ export class DrainingPeers {
     return Math.min(signalledAt + limits.embedded, isEphemeral ? this.#now() + limits.embeddedEphemeral : Infinity)
   }
 
-  /** A voter that has had its signal does not count, since two of them could each leave the waiting to the other. */
+  /** A voter with a recent signal does not count, since it is about to close too. */
   #isQuorumStaying(voters: Status["members"]): boolean {
-    const staying = voters.filter(({ connected, id }) => connected && this.#channels.readNotice(id) <= Phase.serving)
+    const stays = (notice: number): boolean => notice <= Phase.serving || notice === Phase.overdue
+    const staying = voters.filter(({ connected, id }) => connected && stays(this.#channels.readNotice(id)))
     return staying.length > voters.length / 2
   }
 }

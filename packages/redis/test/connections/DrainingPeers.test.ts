@@ -63,6 +63,20 @@ it("a voter does not stay if those without a signal are a quorum (I232)", () => 
   assert.deepStrictEqual(cluster.ask(client, "INCR a"), [1])
 })
 
+it.for([1, 2])("after all commands have outlived a signal, %i voters that close leave a quorum (I232)", (count) => {
+  const cluster = new RedisCluster({ stop: { runsCommand: true } })
+  const { sim } = cluster
+  cluster.awaitOwner()
+  for (const id of sim.ids) cluster.signalled.add(id)
+  sim.run(1000)
+  cluster.signalled.clear()
+  sim.run(1000)
+  for (const id of sim.ids.slice(0, count)) sim.node(id).close()
+  sim.run(8000)
+  assert.strictEqual(sim.node("n1").isRunning, count === 2)
+  assert.deepStrictEqual(cluster.ask(cluster.connect("n3"), "INCR a"), [1])
+})
+
 it("ephemeral voters close before Docker's kill, if a command hangs without a connection (I232)", () => {
   const { client, cluster, last, measureClose } = closeTwo({ stop: { runsCommand: true, isEphemeral: true } })
   cluster.ask(client, "QUIT")

@@ -113,6 +113,7 @@ export const compareHangs = async (project: string, tarball: string | undefined)
   for (const hang of hangs) {
     const [before, now] = await Promise.all([stopWithHang(old, hang), stopWithHang(project, hang)])
     const name = `${hang.clients}, signalled ${hang.signalled}`
+    console.log(name, { before, now })
     figures.push(
       atMost(`${name}: writes lost, against 0.6.0`, now.lost, before.lost, ""),
       atLeast(`${name}: seals, against 0.6.0`, now.seals, before.seals, "")

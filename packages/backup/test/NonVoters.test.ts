@@ -3,7 +3,7 @@ import { BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, it } from "vitest"
 import { backedUp, keysOf } from "./worlds.ts"
 
-it("it leaves an empty bucket to the replicas", () => {
+it("a job leaves an empty bucket to the replicas", () => {
   const world = new BucketWorld()
   world.add(1, { voter: false })
   world.replicas.run(10 * T)
@@ -13,7 +13,7 @@ it("it leaves an empty bucket to the replicas", () => {
 })
 
 it.for([[true, 0], [false, 0], [true, 35]] as const)(
-  "it outlasts a stop of all replicas (ephemeral: %s), and joins those that come after %i s",
+  "a job outlasts a stop of all replicas (ephemeral: %s), and joins those that come after %i s",
   ([ephemeral, seconds]) => {
     const world = backedUp()
     const voters = world.replicas.all

@@ -52,6 +52,7 @@ it("a fleeting voter does not become the only one", () => {
   replicas.lose("r3")
   for (const id of ["r1", "r2"]) replicas.node(id).start()
   replicas.until("a leader", () => replicas.isReady("r1"), 20 * T)
+  assert.includeMembers([...replicas.voters], ["r1", "r2"])
 })
 
 it("a fleeting leader does not give away the vote of its dead predecessor on a lasting disk", () => {

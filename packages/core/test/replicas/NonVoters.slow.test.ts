@@ -72,6 +72,7 @@ describe.for([2, 3])("under leaders of level %i, a member with voter: false", (l
     replicas.call(replicas.leader!.id, (kv) => kv.members.demote(followerOf(replicas)))
     replicas.startWithVoter(spare, false)
     awaitStanding(replicas, spare, "learner")
+    assert.lengthOf(replicas.voters, 2)
   })
 
   it("gives up the vote of its directory, which gets it back in a run without the option", () => {
@@ -138,7 +139,7 @@ describe("a member with voter: false", () => {
     replicas.close(job)
     awaitStanding(replicas, job, undefined, 13 * T)
     replicas.node(job).start()
-    awaitReady(replicas, job)
+    assert.strictEqual(standingOf(replicas, awaitReady(replicas, job)), "learner")
   })
 
   it("keeps the last vote, and says so, if all directories are started with the option", () => {

@@ -8,7 +8,7 @@ import { pathToFileURL } from "node:url"
 import { assert, it } from "vitest"
 import { makeDirectory } from "../Stores.ts"
 
-it.for(["exit", "close", "signal"])("it ends with 1 after %s", async (how) => {
+it.for(["exit", "close", "signal"])("the process ends with 1 after %s", async (how) => {
   const bucket = join(makeDirectory(), "bucket")
   mkdirSync(bucket)
   const program = join(import.meta.dirname, "../children/unsealed.ts")

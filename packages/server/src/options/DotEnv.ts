@@ -17,8 +17,8 @@ export interface DotEnv {
   readonly variables: Readonly<Record<string, string>>
   /** The line of each of those variables, counted from 1. */
   readonly lines: ReadonlyMap<string, number>
-  /** The file's `REDIS_URL` if the environment has none. It is the service's, so it may contain `${…}`. */
-  readonly redisUrl: string | undefined
+  /** The other variables that the environment does not set. They are the service's, so they may contain `${…}`. */
+  readonly serviceVariables: Readonly<Record<string, string>>
   /** Set if the file exists and cannot be read, as when only the supervisor may read it. The caller logs it. */
   readonly warning: string | undefined
 }
@@ -124,12 +124,12 @@ export const parseDotEnv = (
     const flaw = findReference(name, assignment, exists) ?? assignment.flaw
     if (flaw !== undefined) return refuse(assignment.line, `${name} ${flaw}`)
   }
-  const redisUrl = environment.REDIS_URL === undefined ? found.get("REDIS_URL")?.value : undefined
+  const others = [...found].filter(([name]) => environment[name] === undefined && !name.startsWith("DISTKV_"))
   return Result.succeed({
     path,
     variables: Object.fromEntries(own.map(([name, { value }]) => [name, value])),
     lines: new Map(own.map(([name, { line }]) => [name, line])),
-    redisUrl: redisUrl === "" ? undefined : redisUrl,
+    serviceVariables: Object.fromEntries(others.map(([name, { value }]) => [name, value])),
     warning: undefined
   })
 }
@@ -170,7 +170,7 @@ export const readDotEnv = (
     onSuccess: (text) => Effect.fromResult(parseDotEnv(text, path, environment, isWanted)),
     onFailure: (reason) => {
       const warning = `${path} cannot be read (${reason}), so any DISTKV_* variables in it are not used`
-      return Effect.succeed({ path, variables: {}, lines: new Map(), redisUrl: undefined, warning })
+      return Effect.succeed({ path, variables: {}, lines: new Map(), serviceVariables: {}, warning })
     }
   })
 }

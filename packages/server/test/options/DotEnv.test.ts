@@ -70,12 +70,15 @@ describe("the text of .env", () => {
   it("leaves out what the environment sets, even to nothing, and does not judge those lines", () => {
     const environment = { DISTKV_A: "", DISTKV_B: "b", DISTKV_C: "c", REDIS_URL: "redis://a" }
     const read = parse("DISTKV_A=1\nDISTKV_B=${B}\nDISTKV_C\nDISTKV_D=4\nREDIS_URL=redis://b", environment)
-    expect([read.variables, read.redisUrl]).toEqual([{ DISTKV_D: "4" }, undefined])
+    expect([read.variables, read.serviceVariables]).toEqual([{ DISTKV_D: "4" }, {}])
   })
 
   it("tells of REDIS_URL as it is written", () => {
-    expect(parse("REDIS_URL=redis://${HOST}")).toMatchObject({ variables: {}, redisUrl: "redis://${HOST}" })
-    expect(parse("REDIS_URL=").redisUrl).toBeUndefined()
+    expect(parse("REDIS_URL=redis://${HOST}")).toMatchObject({
+      variables: {},
+      serviceVariables: { REDIS_URL: "redis://${HOST}" }
+    })
+    expect(parse("REDIS_URL=").serviceVariables).toEqual({ REDIS_URL: "" })
   })
 
   it("adds the line to a message that names one of its variables", () => {

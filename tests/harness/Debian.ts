@@ -1,8 +1,8 @@
 /** Debian's packages, unpacked instead of installed. This needs no root, and starts no service. */
-import { mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
+import { globSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { fillOnce, needTool } from "./Cache.ts"
-import { readOutput } from "./Processes.ts"
+import { type Command, readOutput } from "./Processes.ts"
 import { Violation } from "./Waiting.ts"
 
 export interface Packages {
@@ -60,3 +60,18 @@ export const unpackFromDebian = (wanted: Packages): Promise<string> =>
     }
     rmSync(state, { recursive: true })
   })
+
+/** Unpacks packages, and returns the beginning of a command that tells Debian's Ruby and Python where they are. */
+export const useDebian = async (name: string, packages: ReadonlyArray<string>): Promise<Command> => {
+  const root = await unpackFromDebian({ name, packages, dependencies: "missing" })
+  const find = (...patterns: Array<string>) => patterns.flatMap((one) => globSync(join(root, "usr", one))).join(":")
+  const rubyFolders = ["lib/ruby", "lib/*-linux-gnu/ruby"].flatMap((one) => [`${one}/vendor_ruby`, `${one}/[0-9]*`])
+  return [
+    "env",
+    `PATH=${find("bin", "sbin")}:/usr/bin:/usr/sbin`,
+    `LD_LIBRARY_PATH=${find("lib/*-linux-gnu")}`,
+    `RUBYLIB=${find(...rubyFolders, "lib/*-linux-gnu/ruby/vendor_ruby/[0-9]*")}`,
+    `GEM_PATH=${find("share/rubygems-integration/*", "lib/*-linux-gnu/rubygems-integration/*", "lib/ruby/gems/*")}`,
+    `PYTHONPATH=${find("lib/python3/dist-packages")}`
+  ]
+}

@@ -1,11 +1,10 @@
 /** Services that know nothing of distkv, under the installed `distkv run`, through both recipes and through kills. */
-import { type Command, until, Violation } from "@distkv/harness"
+import { type Command, until, useDebian, Violation } from "@distkv/harness"
 import { existsSync, mkdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { pathToFileURL } from "node:url"
 import { atLeast, atMost, type Figure } from "../run/Report.ts"
-import { useDebian } from "./frameworks/Debian.ts"
 import { StrictClient } from "./RedisClient.ts"
 import { Service } from "./RedisScenarios.ts"
 import { stallMs } from "./Replicas.ts"

@@ -1,7 +1,7 @@
 /**
  * Debian's Rails and Celery under `distkv run`, through kills and freezes of the owner. The others must notice nothing.
  */
-import { end, until, Violation } from "@distkv/harness"
+import { end, until, useDebian, Violation } from "@distkv/harness"
 import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
@@ -9,7 +9,6 @@ import { atLeast, atMost, type Figure, info } from "../../run/Report.ts"
 import { Messages } from "../RedisMessages.ts"
 import { Service } from "../RedisScenarios.ts"
 import { stallMs } from "../Replicas.ts"
-import { useDebian } from "./Debian.ts"
 
 const packages = ["ruby-railties", "ruby-actioncable", "ruby-redis", "puma", "python3-celery", "python3-redis"]
 /** It ends as soon as one of the two does. */

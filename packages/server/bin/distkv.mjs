@@ -11,6 +11,7 @@ import { existsSync, readdirSync, realpathSync, statSync } from "node:fs"
 import * as module from "node:module"
 import { constants } from "node:os"
 import { dirname, join } from "node:path"
+import { isatty } from "node:tty"
 import { fileURLToPath, pathToFileURL } from "node:url"
 import { setFlagsFromString } from "node:v8"
 import { findInheritedStdio } from "./descriptors.mjs"
@@ -114,7 +115,11 @@ const runOn = (node) => {
     "SIGTERM",
     "SIGHUP",
     "SIGQUIT",
-    ...process.platform === "win32" ? [] : ["SIGUSR1", "SIGUSR2"]
+    ...process.platform === "win32" ? [] : ["SIGUSR1", "SIGUSR2"],
+    // On a terminal, Ctrl-Z must suspend this process too.
+    ...command !== "run" || process.platform === "win32" || [0, 1, 2].some((descriptor) => isatty(descriptor))
+      ? []
+      : ["TSTP", "TTIN", "TTOU", "CONT", "WINCH", "ALRM", "VTALRM", "URG", "IO", "PWR"].map((name) => `SIG${name}`)
   ]
   for (const signal of forwarded) process.on(signal, () => child.kill(signal))
   child.on("error", (error) => {

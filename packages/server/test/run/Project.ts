@@ -1,6 +1,6 @@
 /** A folder with a service, in which tests start `distkv run`. */
 import { isAlive, pidOf, programFile, spawnChild, until, Violation } from "@distkv/harness"
-import type { ChildProcess } from "node:child_process"
+import { type ChildProcess, spawnSync } from "node:child_process"
 import { once } from "node:events"
 import * as fs from "node:fs"
 import { tmpdir } from "node:os"
@@ -9,6 +9,8 @@ import { onTestFinished } from "vitest"
 
 /** The time limit for events that must happen. It says nothing about speed. */
 export const patienceMs = 120_000
+
+export const hasOwnPids: boolean = spawnSync("unshare", ["-rpf", "--mount-proc", "true"]).status === 0
 
 /** True unless the process has ended. Nobody may collect the status of an orphan in a container. */
 export const isRunning = (pid: number): boolean => {

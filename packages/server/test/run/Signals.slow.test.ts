@@ -2,10 +2,9 @@
 import { until } from "@distkv/harness"
 import { spawnSync } from "node:child_process"
 import { describe, expect, it } from "vitest"
-import { isRunning, listChildren, patienceMs, Project, type Started } from "./Project.ts"
+import { hasOwnPids, isRunning, listChildren, patienceMs, Project, type Started } from "./Project.ts"
 
 const isLinux = process.platform === "linux"
-const hasOwnPids = isLinux && spawnSync("unshare", ["-rpf", "--mount-proc", "true"]).status === 0
 const hasTerminals = isLinux && spawnSync("script", ["--version"]).status === 0
 const timeout = 4 * patienceMs
 
@@ -55,6 +54,56 @@ describe.runIf(isLinux)("a stop signal", { timeout }, () => {
     expect(run.signals).toEqual(["service got SIGHUP"])
   })
 
+  it.each([
+    ["passes it on, and ends at once", "sh", "trap 'kill $!' TERM; node service.mjs & wait"],
+    ["passes it on with a program", "bash", `trap 'sh -c "kill $!"' TERM; node service.mjs & wait`],
+    ["passes it on later", "sh", "trap 'sleep 0.5; kill $!; wait' TERM; node service.mjs & wait"],
+    [
+      "passes it on to another trap",
+      "bash",
+      "trap 'kill $!' TERM; (trap 'kill $!' TERM; node service.mjs & wait) & wait"
+    ],
+    ["passes it on with job control", "bash", "set -m; trap 'kill $!; wait' TERM; node service.mjs & wait"],
+    ["only ends the script", "sh", "trap exit TERM; node service.mjs & wait"],
+    ["cannot run yet", "bash", "sleep 500 & trap 'kill $!; wait' TERM; node service.mjs < /dev/null; true"],
+    ["is for the script's end", "bash", "sleep 500 & trap 'kill $!; wait' EXIT; node service.mjs; true"]
+  ])("reaches the service once, and lets it finish, if a trap %s", async (_, shell, script) => {
+    const project = new Project({ "start.sh": script })
+    const run = project.start(`exec distkv run -- ${shell} start.sh`)
+    await run.awaitService()
+    run.child.kill("SIGTERM")
+    await run.awaitText(/service got SIGTERM/)
+    await settle(run)
+    project.finish("service")
+    await run.ended()
+    expect(run.signals).toEqual(["service got SIGTERM", "service got SIGUSR2"])
+    expect(run.stdout).toContain("service counted :1")
+    expect(run.stderr).not.toMatch(/are stopped: .*node/)
+  })
+
+  it("lets a trap make the service quiet first", async () => {
+    const project = new Project({ "start.sh": "trap 'kill -TSTP $!; wait' TERM; node service.mjs & wait" })
+    const run = project.start("exec distkv run -- sh start.sh")
+    await run.awaitService()
+    run.child.kill("SIGTERM")
+    await run.awaitText(/service got SIGTSTP/)
+    await settle(run)
+    expect(run.signals).toEqual(["service got SIGTSTP", "service got SIGUSR2"])
+  })
+
+  it("lets a slow reader take the last lines", async () => {
+    const project = new Project({
+      "start.sh": `exec > >(while read -r x; do sleep 0.2; echo "$x"; done); node service.mjs`
+    })
+    const run = project.start("exec distkv run -- bash start.sh")
+    await run.awaitService()
+    run.child.kill("SIGTERM")
+    await run.awaitText(/service got SIGTERM/)
+    project.finish("service")
+    await run.ended()
+    expect(run.stdout).toContain("service counted :1")
+  })
+
   it("reaches the script with which npm goes on after it", async () => {
     const project = new Project(manifest({ prestart: "node service.mjs migration", start: "node service.mjs" }))
     const run = project.start("exec distkv run -- npm start")
@@ -68,18 +117,17 @@ describe.runIf(isLinux)("a stop signal", { timeout }, () => {
     expect([0, 143]).toContain(await run.ended())
   })
 
-  it("spares the workers of a pool, which Redis serves after their master, and which the next signal reaches", async () => {
+  it("spares the workers of a pool, until their master has ended", async () => {
     const project = new Project(manifest({ start: "node service.mjs service 5 worker" }))
     const run = project.start("exec distkv run -- npm start")
     const worker = await run.awaitService("worker")
     run.child.kill("SIGTERM")
     await run.awaitText(/service got SIGTERM/)
     await settle(run)
-    project.finish("service")
-    await run.awaitText(new RegExp(`Redis serves until its children have: node \\(pid ${worker}\\)`))
     expect(run.signals).toEqual(["service got SIGTERM", "service got SIGUSR2"])
-    run.child.kill("SIGINT")
-    await run.awaitText(/worker got SIGINT/)
+    project.finish("service")
+    await run.awaitText(new RegExp(`its other processes are stopped: node \\(pid ${worker}\\)`))
+    await run.awaitText(/worker got SIGTERM/)
     project.finish("worker")
     expect(await run.ended()).toBe(5)
     expect(run.stdout).toContain("worker counted :2")
@@ -106,6 +154,7 @@ describe.runIf(isLinux)("a stop signal", { timeout }, () => {
       "DISTKV_SECRET=$(distkv secret) exec distkv run --raft 127.0.0.1:0 --peers 127.0.0.1:1 -- touch ran"
     )
     await run.awaitText(/replica of 127.0.0.1:1 in .\/raft/)
+    for (const signal of ["SIGTSTP", "SIGTTIN", "SIGWINCH", "SIGUSR2", "SIGALRM"] as const) run.child.kill(signal)
     await run.awaitText(/waiting for the store/)
     run.child.kill("SIGTERM")
     expect(await run.ended()).toBe(143)
@@ -116,14 +165,29 @@ describe.runIf(isLinux)("a stop signal", { timeout }, () => {
 describe.runIf(isLinux)("the command's children", { timeout }, () => {
   it("have Redis in another session after their parent has ended, and get a signal to the group", async () => {
     const project = new Project()
-    const run = project.start("exec distkv run -- sh -c 'setsid node service.mjs & exit 3'")
+    const run = project.start("exec distkv run -- sh -c 'setsid node service.mjs &'")
     await run.awaitService()
     await run.awaitText(/Redis serves until its children have/)
     process.kill(-run.pid, "SIGINT")
     await run.awaitText(/service got SIGINT/)
     project.finish("service")
-    expect(await run.ended()).toBe(3)
+    expect(await run.ended()).toBe(0)
     expect(run.stdout).toContain("service counted :1")
+  })
+
+  it("get no signal that is meant for the service, and are killed if they outlast its crash", async () => {
+    const project = new Project({
+      "start.sh": "(setsid node service.mjs daemon &); node service.mjs helper & node service.mjs"
+    })
+    const run = project.start("exec distkv run -- sh start.sh < /dev/null")
+    const [service = 0, ...others] = await Promise.all(
+      ["service", "daemon", "helper"].map((name) => run.awaitService(name))
+    )
+    await settle(run)
+    process.kill(service, "SIGKILL")
+    expect(await run.ended()).toBe(137)
+    expect(run.signals.toSorted()).toEqual(["daemon got SIGTERM", "helper got SIGTERM", "service got SIGUSR2"])
+    expect(others.filter(isRunning)).toEqual([])
   })
 
   it("do not include those that run has inherited from a shell", async () => {
@@ -191,6 +255,25 @@ describe.runIf(hasTerminals)("on a terminal", { timeout }, () => {
     expect(await run.ended()).toBe(4)
     expect(run.signals).toEqual(["service got SIGINT", "service got SIGUSR2"])
     expect(run.stdout).toContain("service counted :1")
+  })
+
+  it("Ctrl-C ends a helper that ignores it", async () => {
+    const run = onTerminal(new Project(), "exec distkv run -- sh -c '(echo waiting; exec sleep 500) & exec cat'")
+    await run.awaitText(/waiting/)
+    run.child.stdin!.write("\x03")
+    expect(await run.ended()).toBe(130)
+  })
+
+  it("Ctrl-Z suspends run with its command, and fg continues both", async () => {
+    const run = onTerminal(
+      new Project(),
+      "set -m; distkv run -- sh -c 'echo waiting; read a; exit $a'; echo status $?; fg"
+    )
+    await run.awaitText(/waiting/)
+    run.child.stdin!.write("\x1a")
+    await run.awaitText(/status 148/)
+    run.child.stdin!.write("5\n")
+    expect(await run.ended()).toBe(5)
   })
 
   it("a Ctrl-C that ends the command also ends the script around run", async () => {

@@ -45,6 +45,18 @@ describe.runIf(isLinux)("a command", { timeout }, () => {
     expect(stderr).toMatch(/single node in \.\/raft, with the bucket file:/)
   })
 
+  it.each([
+    ["pipe", "mkfifo log; exec 2<> log;"],
+    ["socket", ""]
+  ])("has its Redis, and ends, while nobody reads the %s of the log", async (_, redirection) => {
+    // The node logs each FLUSHALL.
+    const command = "timeout 1 yes >&2; node redis.mjs FLUSHALL; node redis.mjs PING; exit 4"
+    const run = new Project().start(`${redirection} exec distkv run -- sh -c '${command}'`)
+    run.child.stderr!.pause()
+    expect(await run.ended()).toBe(4)
+    expect(run.stdout).toBe("+OK\n+PONG\n")
+  })
+
   it("is stopped if the node fails, by force if it must", async () => {
     const project = new Project()
     // The node cannot write beyond this size of a file.
@@ -130,7 +142,7 @@ describe.runIf(isLinux)("the variables", { timeout }, () => {
     expect(stdout.replace(/dkv_redis_\w+/, "PASSWORD")).toBe(
       `redis://default:PASSWORD@localhost:${port}/2|redis://:own@127.0.0.1:${port}|redis://127.0.0.1:1|\n`
     )
-    expect(stderr).not.toContain("WARN")
+    expect(stderr.match(/WARN.*/g)).toEqual([expect.stringContaining("OTHER in the environment does not lead")])
   })
 
   it("keep a REDIS_URL that leads elsewhere, with a warning that shows no password", async () => {
@@ -138,9 +150,10 @@ describe.runIf(isLinux)("the variables", { timeout }, () => {
     const fromEnvironment = await new Project().run(show, { REDIS_URL: elsewhere })
     expect(fromEnvironment.stdout).toBe(`${elsewhere}|||\n`)
     expect(fromEnvironment.stderr).toMatch(/WARN.*REDIS_URL in the environment does not lead to this node/)
-    const fromFile = await new Project({ ".env": `REDIS_URL=${elsewhere}` }).run(show)
+    const fromFile = await new Project({ ".env": `REDIS_URL=${elsewhere}\nBROKER=${elsewhere}` }).run(show)
     expect(fromFile.stdout).toBe("|||\n")
     expect(fromFile.stderr).toMatch(/WARN.*REDIS_URL in \S+\.env does not lead to this node/)
+    expect(fromFile.stderr).toMatch(/WARN.*BROKER in \S+\.env does not lead/)
     expect(fromEnvironment.stderr + fromFile.stderr).not.toContain("sesame")
   })
 

@@ -1,6 +1,6 @@
 /**
- * The command of `distkv run`. With "stay", it never ends. Otherwise it prints its arguments, and ends with status 7.
- * It leaves a child behind, which counts in Redis once the file `finish` exists.
+ * The command of `distkv run`. With "stay", it never ends. Otherwise it prints its arguments, and ends: after "fail"
+ * with status 7. It leaves a child behind, which counts in Redis once the file `finish` exists.
  */
 import { spawn } from "node:child_process"
 import { existsSync } from "node:fs"
@@ -21,5 +21,5 @@ if (args[0] === "stay") {
 } else {
   console.log(JSON.stringify(args))
   spawn(process.execPath, [import.meta.filename, "child"], { detached: true, stdio: "inherit" }).unref()
-  process.exitCode = 7
+  process.exitCode = args[0] === "fail" ? 7 : 0
 }

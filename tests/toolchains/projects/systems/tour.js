@@ -165,8 +165,10 @@ const steps = {
     assert.match(second.output(), /single node in run, run by/)
     await second.kill()
     await until("the end of a killed run's command", () => hasEnded(Number(pid)))
+    const failing = start(program, "run", "--", ...command, "fail")
+    assert.deepEqual(await failing.closed, [7, null], failing.output())
     writeFileSync(join(home, "finish"), "")
-    assert.deepEqual(await first.closed, [7, null], first.output())
+    assert.deepEqual(await first.closed, [0, null], first.output())
     assert.match(first.output(), /counted :1/)
   }
 }

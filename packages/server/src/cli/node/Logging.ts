@@ -3,6 +3,7 @@ import { escapeLogText } from "@distkv/core/internal"
 import { Cause, Context, Formatter, Layer, Logger, type LogLevel, References, Tracer } from "effect"
 import { logLevels, type ProcessOptions } from "../../options/ConfiguredOptions.ts"
 import { escapeControls } from "../streams/Escaping.ts"
+import type { LogOutput } from "./LogOutput.ts"
 
 /** The node of this process. Unless a flag names it, its id is known only once its directory is open. */
 export interface LoggedNode {
@@ -42,17 +43,29 @@ const jsonLine = (node: LoggedNode): Logger.Logger<unknown, string> =>
     return escapeControls(Formatter.formatJson({ ...record, annotations }))
   })
 
-/** Writes log lines of at least `level` to standard error. */
+const printTo = (output: LogOutput | undefined, line: Logger.Logger<unknown, string>): Logger.Logger<unknown, void> =>
+  output === undefined ?
+    Logger.withConsoleError(line) :
+    Logger.make((options) =>
+      output.print(line.log(options), (lines) => {
+        const message = `${lines} lines of the log were dropped, because nobody read standard error`
+        return line.log({ ...options, cause: Cause.empty, logLevel: "Warn", message })
+      })
+    )
+
+/** Writes log lines of at least `level` to standard error: through `output`, or else through the console. */
 export const layer = (
-  options: { readonly level: LogLevel.LogLevel; readonly format: "text" | "json"; readonly node: LoggedNode }
+  options: { readonly level: LogLevel.LogLevel; readonly format: "text" | "json"; readonly node: LoggedNode },
+  output?: LogOutput
 ): Layer.Layer<never> =>
   Layer.mergeAll(
-    Logger.layer([Logger.withConsoleError((options.format === "json" ? jsonLine : textLine)(options.node))]),
+    Logger.layer([printTo(output, (options.format === "json" ? jsonLine : textLine)(options.node))]),
     Layer.succeed(References.MinimumLogLevel, options.level)
   )
 
 /** The log that a command's flags ask for. */
 export const layerFor = (
   { logFormat = "text", logLevel = "info" }: ProcessOptions,
-  node: LoggedNode
-): Layer.Layer<never> => layer({ level: logLevels[logLevel], format: logFormat, node })
+  node: LoggedNode,
+  output: LogOutput | undefined
+): Layer.Layer<never> => layer({ level: logLevels[logLevel], format: logFormat, node }, output)

@@ -21,7 +21,9 @@ import { keyExchangeSteps } from "../commands/KeyCommands.ts"
 import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
 import { noteLine, printJson, printLine, styled } from "../Output.ts"
 import { ignoreHangup, onHangup, untilStopped } from "../Signals.ts"
+import { StandardStreams } from "../streams/OutputStream.ts"
 import * as Logging from "./Logging.ts"
+import { openLogOutput } from "./LogOutput.ts"
 import { logStatusChanges } from "./logStatusChanges.ts"
 import { clearReadyFile, writeReadyFile } from "./ReadyFile.ts"
 import { type ClusterKind, printReplacementSteps } from "./ReplacementSteps.ts"
@@ -158,5 +160,9 @@ const runNode = Effect.fnUntraced(function*(
 /** Runs a node until it gets a stop signal, is permanently refused, or its storage fails. */
 export const start = (options: ConfiguredOptions, json: boolean) => {
   const node: Logging.LoggedNode = { id: options.settings?.nodeId ?? undefined }
-  return Effect.provide(untilStopped(serve({ ...options, json }, node)), Logging.layerFor(options.process, node))
+  return StandardStreams.use(({ stderr }) => {
+    const output = stderr.sink.descriptor === undefined ? undefined : openLogOutput(false)
+    const log = Logging.layerFor(options.process, node, output)
+    return Effect.provide(untilStopped(serve({ ...options, json }, node)), log)
+  })
 }

@@ -4,7 +4,7 @@
  */
 import { Effect, Result, Semaphore } from "effect"
 import { adoptOrphans, enterJob } from "./Orphans.ts"
-import { listProcesses, type Process } from "./ProcessTable.ts"
+import { describeById, listProcesses, type Process } from "./ProcessTable.ts"
 
 export interface Census {
   /** The processes that still run. */
@@ -16,16 +16,6 @@ export interface Census {
 }
 
 const nobody: Census = { members: [], isComplete: true, ownGroup: undefined }
-
-/** A process of which the system tells nothing but its id. */
-export const describeById = (pid: number): Process => ({
-  pid,
-  parent: process.pid,
-  group: pid,
-  birth: "",
-  isZombie: false,
-  readWords: () => []
-})
 
 export const identify = ({ birth, pid }: Process): string => `${pid} ${birth}`
 
@@ -77,13 +67,13 @@ const followOnUnix = Effect.fnUntraced(function*(
       all,
       (one) => known.has(identify(one)) || isChild(one) && !strangers.has(identify(one))
     )
-    const zombies = all.filter((one) => one.isZombie && isChild(one))
+    const zombies = all.filter((one) => one.state === "zombie" && isChild(one))
     // Only at the second sight. By then Node has removed its own children, whose status it needs.
     for (const zombie of zombies) if (ended.has(identify(zombie))) reap?.(zombie.pid)
     ended = new Set(zombies.map(identify))
     known = new Set(found.map(identify))
     return last = {
-      members: found.filter(({ isZombie }) => !isZombie),
+      members: found.filter(({ state }) => state !== "zombie"),
       isComplete: reap === null || zombies.length === 0,
       ownGroup: all.find(({ pid }) => pid === process.pid)?.group
     }

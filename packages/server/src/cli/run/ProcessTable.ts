@@ -1,45 +1,67 @@
 /** Lists the processes of this machine: from `/proc` on Linux, and with `ps` on other kinds of Unix. */
 import { Array, Effect, Result } from "effect"
 import { execFile } from "node:child_process"
-import { readdirSync, readFileSync, readlinkSync } from "node:fs"
+import { readdirSync, readlinkSync } from "node:fs"
+import { readProc, readSignals, readStat, readStreams, type SignalState, type Streams } from "./ProcessDetails.ts"
 
 export interface Process {
   readonly pid: number
   readonly parent: number
   readonly group: number
-  /** Tells it from a later process with the same id. */
-  readonly birth: string
-  /** True if it has ended, and its parent has not collected its status yet. */
-  readonly isZombie: boolean
+  /** When it has started, which tells it from a later process with the same id. */
+  readonly birth: number
+  /** A zombie has ended, and its parent has not collected its status yet. */
+  readonly state: "running" | "sleeping" | "suspended" | "zombie"
   /** Its command line. A program may have replaced that by a title. */
   readonly readWords: () => ReadonlyArray<string>
+  /** These two return undefined if the system does not tell. */
+  readonly readSignals: () => SignalState | undefined
+  readonly readStreams: () => Streams | undefined
+}
+
+/** A process of which the system tells nothing but its id. */
+export const describeById = (pid: number): Process => ({
+  pid,
+  parent: process.pid,
+  group: pid,
+  birth: 0,
+  state: "sleeping",
+  readWords: () => [],
+  readSignals: () => undefined,
+  readStreams: () => undefined
+})
+
+/** A wait for the disk counts as running. */
+const states: Readonly<Record<string, Process["state"]>> = {
+  R: "running",
+  D: "running",
+  U: "running",
+  T: "suspended",
+  Z: "zombie"
 }
 
 /** A machine may have thousands of processes, and the node shares this thread. */
 const readsPerTurn = 64
 
-/** Empty if the process has ended since the listing. */
-const readProc = (pid: string, file: string): string =>
-  Result.getOrElse(Result.try(() => readFileSync(`/proc/${pid}/${file}`, "utf8")), () => "")
-
-const describeInProc = (pid: string): ReadonlyArray<Process> => {
-  const stat = readProc(pid, "stat")
-  if (stat === "") return []
-  const fields = stat.slice(stat.lastIndexOf(")") + 2).split(" ")
+const describeInProc = (pid: number): ReadonlyArray<Process> => {
+  const fields = readStat(pid)
+  if (fields.length === 0) return []
   return [{
-    pid: Number(pid),
+    pid,
     parent: Number(fields[1]),
     group: Number(fields[2]),
-    birth: fields[19]!,
-    isZombie: fields[0] === "Z",
-    readWords: () => readProc(pid, "cmdline").split("\0").filter((word) => word !== "")
+    birth: Number(fields[19]),
+    state: states[fields[0]!] ?? "sleeping",
+    readWords: () => readProc(pid, "cmdline").split("\0").filter((word) => word !== ""),
+    readSignals: () => readSignals(pid),
+    readStreams: () => readStreams(pid)
   }]
 }
 
 const listInProc = Effect.try({
   try: () => {
     if (readlinkSync("/proc/self") !== String(process.pid)) throw new Error("/proc belongs to another namespace")
-    return Array.chunksOf(readdirSync("/proc").filter((name) => /^\d+$/.test(name)), readsPerTurn)
+    return Array.chunksOf(readdirSync("/proc").filter((name) => /^\d+$/.test(name)).map(Number), readsPerTurn)
   },
   catch: (cause) => (cause as Error).message
 }).pipe(
@@ -57,11 +79,11 @@ export const listWithPs: Effect.Effect<ReadonlyArray<Process>, string> = Effect.
   const ps = execFile("/bin/ps", psArguments, options, (error, text) => {
     if (error !== null) return resume(Effect.fail(error.message))
     const listed = [...text.matchAll(psLine)].map(([, pid, parent, group, state, birth, line]): Process => ({
-      pid: Number(pid),
+      ...describeById(Number(pid)),
       parent: Number(parent),
       group: Number(group),
-      birth: birth!,
-      isZombie: state!.startsWith("Z"),
+      birth: Date.parse(birth!),
+      state: states[state![0]!] ?? "sleeping",
       readWords: () => line!.split(" ")
     }))
     resume(Effect.succeed(listed.filter(({ pid }) => pid !== ps.pid)))

@@ -5,6 +5,7 @@
  */
 import { Effect, type Scope } from "effect"
 import { spawn } from "node:child_process"
+import { constants } from "node:os"
 import { createInterface } from "node:readline"
 import { duplicateSignalMs } from "../Signals.ts"
 
@@ -15,7 +16,7 @@ const answerMs = 5000
 
 /** Answers each line, after the names of the signals so far. A signal makes `read` fail, as the end of input does. */
 const script = (signals: ReadonlyArray<NodeJS.Signals>): string => `
-for name in ${signals.map((signal) => signal.slice("SIG".length)).join(" ")}; do trap "echo SIG$name; got=1" $name; done
+${signals.map((signal) => `trap "echo ${signal}; got=1" ${constants.signals[signal]}`).join("\n")}
 while got=; do
   if read -r _; then echo done; elif [ -z "$got" ]; then exit; fi
 done`

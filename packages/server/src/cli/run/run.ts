@@ -4,9 +4,9 @@
  *
  *     state      event                                       next
  *     starting   Redis answers                               running: the command starts
- *     starting   a signal that ends processes                closing; the status is that of the signal
+ *     starting   SIGINT, TERM, HUP or QUIT                   closing; the status is that of the signal
  *     running    a signal                                    running: the command gets it
- *     running    the command and its children have ended     closing; the status is the command's
+ *     running    the command and its processes have ended    closing; the status is the command's
  *     running    the node fails                              closing, once the command is stopped; the status is 1
  *     closing    two more stop signals                       the process ends at once
  */
@@ -17,14 +17,16 @@ import { listVariableWarnings, logWarnings, unlessReadBy } from "../../options/V
 import { isBelowNohup } from "../child/Inheritance.ts"
 import { type Ending, exitWith, onSignals } from "../child/Relaying.ts"
 import { ServiceDotEnv } from "../DotEnvVariables.ts"
-import { type CommandFailed, failed } from "../ExitStatus.ts"
+import { type CommandFailed, failed, statusForExit } from "../ExitStatus.ts"
 import * as Logging from "../node/Logging.ts"
+import { openLogOutput } from "../node/LogOutput.ts"
 import type { CommandOptions } from "../node/NodeFlags.ts"
 import { duplicateSignalMs, endingSignals, exitBySignal, ignoreHangup } from "../Signals.ts"
 import { makeEnvironment } from "./Environment.ts"
 import { type Invocation, planInvocation } from "./Invocation.ts"
 import { readTerms } from "./NodeTerms.ts"
-import { isStopSignal, startCommand } from "./RunningCommand.ts"
+import { startCommand } from "./RunningCommand.ts"
+import { isStopSignal, listRelayedSignals, mayStop } from "./SignalKinds.ts"
 import { openStore, type Store } from "./Store.ts"
 
 type Handle = (signal: NodeJS.Signals) => void
@@ -35,11 +37,11 @@ interface Signals {
   handle: Handle
 }
 
-const otherSignals: ReadonlyArray<NodeJS.Signals> = process.platform === "win32" ? ["SIGBREAK"] : ["SIGUSR1", "SIGUSR2"]
+const abortingSignals: ReadonlySet<NodeJS.Signals> = new Set([...endingSignals, "SIGBREAK"])
 
 /** Listens in all states, since a signal without a listener would end the node. Wrappers repeat stop signals. */
 const listen = Effect.fnUntraced(function*(ignoresHangup: boolean): Effect.fn.Return<Signals, never, Scope.Scope> {
-  const names = [...endingSignals, ...otherSignals].filter((signal) => !ignoresHangup || signal !== "SIGHUP")
+  const names = listRelayedSignals().filter((signal) => !ignoresHangup || signal !== "SIGHUP")
   const signals: Signals = { names, handle: () => undefined }
   let terminatedAt = -Infinity
   const receive: Handle = (signal) => {
@@ -80,7 +82,7 @@ const supervise = Effect.fnUntraced(function*(
   // The hand-over must go on during the close.
   const forkDetached = Effect.runForkWith(yield* Effect.context())
   signals.handle = (signal) => {
-    if (isStopSignal(signal)) forkDetached(store.expectClose)
+    if (mayStop(signal)) forkDetached(store.expectClose)
     fork(command.relay(signal))
   }
   // It may have come while the command was being started.
@@ -108,13 +110,13 @@ const serve = Effect.fnUntraced(function*(
   logged: Logging.LoggedNode
 ): Effect.fn.Return<never, CommandFailed, Scope.Scope> {
   const ignoresHangup = isBelowNohup()
-  const invocation = yield* planInvocation(command, ignoresHangup)
-  const terms = yield* readTerms(options)
-  yield* warnOfUnusedSettings(command)
   const signals = yield* listen(ignoresHangup)
   const stopped = yield* Deferred.make<NodeJS.Signals>()
   signals.handle = (signal) =>
-    void (signal.startsWith("SIGUSR") || Deferred.doneUnsafe(stopped, Effect.succeed(signal)))
+    void (abortingSignals.has(signal) && Deferred.doneUnsafe(stopped, Effect.succeed(signal)))
+  const invocation = yield* planInvocation(command, ignoresHangup)
+  const terms = yield* readTerms(options)
+  yield* warnOfUnusedSettings(command)
   const closing = whileClosing(Effect.runForkWith(yield* Effect.context()))
   const lifetime = Effect.flatMap(
     Effect.raceFirst(Deferred.await(stopped), openStore(options, terms, logged)),
@@ -126,5 +128,12 @@ const serve = Effect.fnUntraced(function*(
 /** Ends the process as the command has ended. */
 export const run = (options: CommandOptions, command: ReadonlyArray<string>): Effect.Effect<never, CommandFailed> => {
   const node: Logging.LoggedNode = { id: options.settings?.nodeId ?? undefined }
-  return Effect.provide(serve(options, command, node), Logging.layerFor(options.process, node))
+  const output = openLogOutput(true)
+  return serve(options, command, node).pipe(
+    // Printing the error would wait for a reader that takes nothing.
+    Effect.tapCause((cause) =>
+      output?.finish() === false ? exitWith(statusForExit(Exit.failCause(cause))) : Effect.void
+    ),
+    Effect.provide(Logging.layerFor(options.process, node, output))
+  )
 }

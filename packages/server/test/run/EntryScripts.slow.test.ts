@@ -1,6 +1,6 @@
 /** A few cells of the table of entry scripts. The long form plays all, and under tini too. */
 import { it } from "vitest"
-import { checkEntryScript } from "./checkEntryScript.ts"
+import { expectTableCell } from "./expectTableCell.ts"
 import { hasOwnPids, patienceMs } from "./Project.ts"
 
 const cells = [
@@ -13,5 +13,5 @@ const cells = [
 ] as const
 
 it.runIf(hasOwnPids).for(cells)("a script with %s meets %s", { timeout: 4 * patienceMs }, async ([kind, event]) => {
-  await checkEntryScript("distkv run", kind, event)
+  await expectTableCell("distkv run", kind, event)
 })

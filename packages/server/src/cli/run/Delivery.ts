@@ -86,7 +86,7 @@ export class Delivery {
     return Effect.gen({ self: this }, function*() {
       const deadline = performance.now() + settleMs
       for (let times = 0;; yield* Effect.sleep(pollMs)) {
-        const { members } = yield* this.#count
+        const members = yield* Effect.map(this.#count, (census) => census.members)
         times = isSettled(members) ? times + 1 : 0
         if (times === 2 || performance.now() > deadline) return members
       }

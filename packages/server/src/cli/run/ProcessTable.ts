@@ -1,5 +1,5 @@
 /** Lists the processes of this machine: from `/proc` on Linux, and with `ps` on other kinds of Unix. */
-import { Array, Effect, Result } from "effect"
+import { Array, Effect } from "effect"
 import { execFile } from "node:child_process"
 import { readdirSync, readlinkSync } from "node:fs"
 import { readProc, readSignals, readStat, readStreams, type SignalState, type Streams } from "./ProcessDetails.ts"

@@ -19,7 +19,7 @@ const files: Readonly<Record<string, string>> = {
 }
 
 /** `debian` begins a command that finds tini and supervisord. */
-export const checkEntryScript = async (
+export const expectTableCell = async (
   init: "tini" | "distkv run",
   kind: Kind,
   event: Event,
@@ -62,5 +62,8 @@ export const checkEntryScript = async (
     project.write({ "helper.finish": "0" })
   }
   const status = await run.ended()
-  expect({ status, ...delivered, finishes: run.stdout.includes("service has finished") }, init).toEqual(expected)
+  expect({ init, status, ...delivered, finishes: run.stdout.includes("service has finished") }).toEqual({
+    init,
+    ...expected
+  })
 }

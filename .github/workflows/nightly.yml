@@ -36,7 +36,9 @@ jobs:
           apt-get -qq update
           apt-get -qq install --no-install-recommends bubblewrap chromium fonts-dejavu-core iproute2 nginx \
             openssh-client prometheus python3-redis redis-server redis-tools strace systemd
-      - if: contains(fromJSON('["judges", "deploy", "long-forms"]'), matrix.part) || startsWith(matrix.part, 'chaos')
+      - if: >-
+          contains(fromJSON('["judges", "deploy", "long-forms"]'), matrix.part) ||
+          startsWith(matrix.part, 'chaos') || startsWith(matrix.part, 'fuzz')
         uses: mamba-org/setup-micromamba@v2
       - if: matrix.part == 'deploy'
         run: |

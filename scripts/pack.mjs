@@ -1,12 +1,13 @@
 /**
  * Packs what is published into `packed`: `distkv`, which holds everything; `@distkv/promises`, which is all of that
- * without the API for Effect; and the packages that `distkv` is made of.
+ * without the API for Effect; and the packages that `distkv` is made of. With `--standalone`, it packs the folder with
+ * Node inside instead.
  */
 import { execFileSync } from "node:child_process"
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join, resolve } from "node:path"
-import { readArguments } from "./arguments.mjs"
+import { endWithUsage, readArguments } from "./arguments.mjs"
 import {
   describePromises,
   manifestIn,
@@ -16,11 +17,17 @@ import {
   root,
   toPrivate
 } from "./published.mjs"
+import { packStandalone } from "./standalone/archive.mjs"
 
-const { "no-parts": noParts = false, to = "packed" } = readArguments("npm run pack -- [--to DIRECTORY] [--no-parts]", {
+const usage = "npm run pack -- [--to DIRECTORY] [--no-parts | --standalone]"
+const { "no-parts": noParts = false, standalone = false, to = "packed" } = readArguments(usage, {
   to: { type: "string" },
-  "no-parts": { type: "boolean" }
+  "no-parts": { type: "boolean" },
+  standalone: { type: "boolean" }
 })
+if (standalone && (process.platform !== "linux" || !["x64", "arm64"].includes(process.arch))) {
+  endWithUsage(usage, "--standalone packs this machine's binaries: run it on Linux on x64 or arm64, or in a container")
+}
 const target = resolve(root, to)
 const onWindows = process.platform === "win32"
 
@@ -54,6 +61,11 @@ const packCopy = (copy, manifest) => {
   writeFileSync(join(copy, "package.json"), `${JSON.stringify(manifest, null, 2)}\n`)
   const args = ["pack", copy, "--ignore-scripts", "--silent", "--pack-destination", target]
   execFileSync("npm", args, { cwd: root, stdio: ["ignore", "inherit", "inherit"], shell: onWindows })
+}
+
+if (standalone) {
+  packStandalone(target)
+  process.exit(0)
 }
 
 execFileSync(process.execPath, [join(root, "scripts", "build.mjs")], { stdio: "inherit" })

@@ -2,10 +2,12 @@
 # docker build --tag shop:0.6.0 deploy/run
 FROM node:24-slim
 
-# Your service, as it was. One in another language also needs Node in its image, for distkv.
+# Your service, as it was. For an image without Node, see python/Dockerfile.
 COPY shop/package.json /app/
 COPY shop/server.mjs /app/
-RUN chmod 644 /app/* && npm install --prefix /app --ignore-scripts --cache /tmp/cache && rm -r /tmp/cache
+COPY shop/migrate.mjs /app/migrate
+RUN chmod 644 /app/* && chmod 755 /app/migrate \
+  && npm install --prefix /app --ignore-scripts --cache /tmp/cache && rm -r /tmp/cache
 ENV NPM_CONFIG_UPDATE_NOTIFIER=false HOME=/app
 
 # distkv. The program is a bundle that contains Effect, so it needs no peer dependencies.

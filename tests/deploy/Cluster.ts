@@ -40,12 +40,18 @@ export class Instance {
   }
 
   async stop(): Promise<void> {
-    const { child, replica: { exitCode = 0, graceMs, preStop }, sandbox } = this
+    const { child, replica: { graceMs, preStop }, sandbox } = this
     assert(child !== undefined)
     const deadline = performance.now() + graceMs
     if (preStop !== undefined) await readOutput(enter(sandbox, preStop))
     process.kill(findCommand(pidOf(child)), "SIGTERM")
-    await until(`${sandbox.hostname} exits`, deadline - performance.now(), () => isAlive(child) ? undefined : true)
+    await this.awaitExit(deadline - performance.now())
+  }
+
+  async awaitExit(limitMs: number): Promise<void> {
+    const { child, replica: { exitCode = 0 }, sandbox } = this
+    assert(child !== undefined)
+    await until(`${sandbox.hostname} exits`, limitMs, () => isAlive(child) ? undefined : true)
     assert.equal(child.exitCode, exitCode)
   }
 }
@@ -80,16 +86,19 @@ export class Cluster {
     ]
     this.token = provide("client.token", site.secrets["operator-token"])
     assert.equal(deployment.replicas.length, site.network.namespaces.length)
-    this.instances = deployment.replicas.map((replica, i) => {
-      const { hostname, mounts, user } = replica.sandbox
-      assert(user.uid > 0 && user.gid > 0, `${hostname} must not run as root`)
-      const sandbox = {
-        ...replica.sandbox,
-        namespace: site.network.namespaces[i]!,
-        mounts: [...this.resolver, ...mounts]
-      }
-      return new Instance(replica, sandbox, join(site.directory, `${hostname}.log`))
-    })
+    this.instances = deployment.replicas.map((replica, i) => this.place(replica, site.network.namespaces[i]!))
+  }
+
+  private place(replica: Replica, namespace: string): Instance {
+    const { hostname, mounts, user } = replica.sandbox
+    assert(user.uid > 0 && user.gid > 0, `${hostname} must not run as root`)
+    const sandbox = { ...replica.sandbox, namespace, mounts: [...this.resolver, ...mounts] }
+    return new Instance(replica, sandbox, join(this.site.directory, `${hostname}.log`))
+  }
+
+  /** A container to which no name leads. It has the address of the clients, so only one can run at a time. */
+  addJob(job: Replica): Instance {
+    return this.place(job, this.site.network.hub)
   }
 
   /** Gives the stopped replicas new addresses. */

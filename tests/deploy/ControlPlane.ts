@@ -1,4 +1,4 @@
-/** A Kubernetes API server with its controllers, in the namespace of clients. There is no scheduler and no kubelet. */
+/** A Kubernetes API server with its controllers and scheduler, in the namespace of clients. There is no kubelet. */
 import { type Command, end, makeIdentity, readOutput, start, until } from "@distkv/harness"
 import { randomUUID } from "node:crypto"
 import { writeFileSync } from "node:fs"
@@ -14,6 +14,23 @@ export interface ControlPlane {
 
 /** The namespace that `kubectl` works in. */
 export const namespace = "shop"
+
+/** Returns the file. The scheduler ignores volumes, since no storage driver provides them. */
+const configureScheduler = (directory: string, kubeconfig: string): string => {
+  const file = join(directory, "scheduler.json")
+  const disabled = ["VolumeBinding", "VolumeZone", "NodeVolumeLimits"].map((name) => ({ name }))
+  writeFileSync(
+    file,
+    JSON.stringify({
+      apiVersion: "kubescheduler.config.k8s.io/v1",
+      kind: "KubeSchedulerConfiguration",
+      clientConnection: { kubeconfig },
+      leaderElection: { leaderElect: false },
+      profiles: [{ plugins: { multiPoint: { disabled } } }]
+    })
+  )
+  return file
+}
 
 export const startControlPlane = async ({ directory, network }: Site): Promise<ControlPlane> => {
   const inHub = (...command: ReadonlyArray<string>): Command => ["ip", "netns", "exec", network.hub, ...command]
@@ -44,13 +61,18 @@ export const startControlPlane = async ({ directory, network }: Site): Promise<C
     ...["--etcd-servers=http://127.0.0.1:2379", "--service-cluster-ip-range=10.96.0.0/24"],
     ...[`--tls-cert-file=${certificate}`, `--tls-private-key-file=${key}`, `--token-auth-file=${tokens}`],
     ...[`--service-account-key-file=${certificate}`, `--service-account-signing-key-file=${key}`],
-    ...["--service-account-issuer=check", "--watch-cache=false", `--cert-dir=${directory}`]
+    ...["--service-account-issuer=check", "--watch-cache=false", `--cert-dir=${directory}`],
+    // No kubelet reports that a machine is ready.
+    "--disable-admission-plugins=TaintNodesByCondition",
+    // This gives a pod the zone of its machine. It is the default from 1.35 on.
+    "--feature-gates=PodTopologyLabelsAdmission=true"
   )
   await until("the API server is ready", patienceMs, () => kubectl("get", "--raw", "/readyz"), 2000)
   const controllers = launch(
     "kube-controller-manager",
     ...[`--kubeconfig=${config}`, "--secure-port=0", "--leader-elect=false"],
-    "--controllers=statefulset,deployment,replicaset,serviceaccount,endpointslice,disruption"
+    "--controllers=statefulset,deployment,replicaset,job,serviceaccount,endpointslice,disruption"
   )
-  return { kubectl, stop: () => Promise.all([controllers, server, store].map((child) => end(child))) }
+  const scheduler = launch("kube-scheduler", `--config=${configureScheduler(directory, config)}`, "--secure-port=0")
+  return { kubectl, stop: () => Promise.all([scheduler, controllers, server, store].map((child) => end(child))) }
 }

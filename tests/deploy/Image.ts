@@ -30,20 +30,40 @@ const isInContext = (context: string, path: string): boolean =>
     [path, dirname(path)].some((one) => matchesGlob(one, line.replace(/^!/, "")))
   )?.startsWith("!") ?? true
 
-/** Puts this Node and this machine's npm where Node's image has them. */
+/** Debian's files are those of this machine. For Node's image, this Node and this machine's npm are added. */
 const makeBase = (root: string, base: string): void => {
-  assert.equal(base, `node:${Number.parseInt(process.versions.node, 10)}-slim`)
   for (const folder of ["usr/local/bin", "etc", "run", "tmp"]) mkdirSync(join(root, folder), { recursive: true })
+  if (base === "debian:12-slim") return
+  assert.equal(base, `node:${Number.parseInt(process.versions.node, 10)}-slim`)
   cpSync(process.execPath, join(root, "usr/local/bin/node"))
   const npm = join(realpathSync(system("sh", "-c", "command -v npm").trim()), "../..")
   cpSync(npm, join(root, "usr/local/lib/node_modules/npm"), { recursive: true })
   symlinkSync("../lib/node_modules/npm/bin/npm-cli.js", join(root, "usr/local/bin/npm"))
 }
 
-const copy = (root: string, context: string, [pattern = "", target = ""]: ReadonlyArray<string>): void => {
+const findSource = (context: string, pattern: string): string => {
   const [source, ...others] = globSync(pattern, { cwd: context }).filter((path) => isInContext(context, path))
   assert(source !== undefined && others.length === 0, `${pattern} must match one file of the build's context`)
-  cpSync(join(context, source), join(root, target, target.endsWith("/") ? basename(source) : ""))
+  return join(context, source)
+}
+
+const copy = (root: string, context: string, [pattern = "", target = ""]: ReadonlyArray<string>): void => {
+  const source = findSource(context, pattern)
+  cpSync(source, join(root, target, target.endsWith("/") ? basename(source) : ""))
+}
+
+const unpack = (root: string, context: string, [pattern = "", target = ""]: ReadonlyArray<string>): void => {
+  mkdirSync(join(root, target), { recursive: true })
+  system("tar", "-xzf", findSource(context, pattern), "-C", join(root, target))
+}
+
+const aptInstall = /^apt-get update && apt-get install --yes --no-install-recommends ([\w .+-]+) && rm -r \S+$/
+
+/** Stands in for `apt-get install`, since the image has this machine's packages. */
+const requirePackages = (names: string): void => {
+  for (const name of names.split(" ")) {
+    assert.match(system("dpkg-query", "--status", name), /^Status: .* installed$/m, `install ${name} on this machine`)
+  }
 }
 
 /** The command reaches the npm registry as this machine does. */
@@ -65,8 +85,12 @@ const follow = async (image: Image, context: string, instruction: string, rest: 
       return makeBase(image.root, rest)
     case "COPY":
       return copy(image.root, context, rest.split(" "))
-    case "RUN":
-      return run(image, rest)
+    case "ADD":
+      return unpack(image.root, context, rest.split(" "))
+    case "RUN": {
+      const packages = aptInstall.exec(rest)?.[1]
+      return packages === undefined ? run(image, rest) : requirePackages(packages)
+    }
     case "USER": {
       const [uid = Number.NaN, gid = Number.NaN] = rest.split(":").map(Number)
       image.user = { uid, gid }
@@ -103,6 +127,16 @@ export const makeContext = async (directory: string, packed: string | undefined)
   assert(!isInContext(context, "secrets/secret"), ".dockerignore must leave out the secrets")
   assert(!isInContext(join(context, "run"), "secrets/secret"), ".dockerignore must leave out the secrets")
   return context
+}
+
+/** Adds the standalone folder to the context of the Python image. It is packed unless it came with the packages. */
+export const addStandalone = async (context: string): Promise<void> => {
+  const [packed, python] = [join(context, "packed"), join(context, "run", "python")]
+  if (globSync("*.tar.gz", { cwd: packed }).length === 0) {
+    await readOutput([process.execPath, join(repository, "scripts/pack.mjs"), "--standalone", "--to", packed])
+  }
+  cpSync(packed, join(python, "packed"), { recursive: true })
+  assert(!isInContext(python, "raft/identity.json"), ".dockerignore must leave out the data")
 }
 
 export const buildImage = async (directory: string, context: string, name: string): Promise<Image> => {

@@ -21,15 +21,16 @@ interface Container {
   readonly ports: ReadonlyArray<{ readonly name: string; readonly containerPort: number }>
   readonly startupProbe?: HttpProbe
   readonly livenessProbe?: HttpProbe
-  readonly readinessProbe: HttpProbe
+  readonly readinessProbe?: HttpProbe
   readonly lifecycle?: { readonly preStop: { readonly exec: { readonly command: ReadonlyArray<string> } } }
   readonly securityContext: { readonly readOnlyRootFilesystem?: boolean }
   readonly volumeMounts: ReadonlyArray<{ readonly name: string; readonly mountPath: string }>
 }
 
 export interface Pod {
-  readonly metadata: { readonly name: string; readonly namespace: string }
+  readonly metadata: { readonly name: string; readonly namespace: string; readonly labels: Environment }
   readonly spec: {
+    readonly nodeName?: string
     readonly hostname?: string
     readonly containers: readonly [Container]
     readonly terminationGracePeriodSeconds: number
@@ -54,7 +55,11 @@ export type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>
 
 /** A variable may refer to those before it. */
 const resolveVariables = ({ metadata, spec: { containers: [{ env }] } }: Pod): Environment => {
-  const fields: Environment = { "metadata.name": metadata.name, "metadata.namespace": metadata.namespace }
+  const fields: Environment = {
+    "metadata.name": metadata.name,
+    "metadata.namespace": metadata.namespace,
+    "metadata.labels['topology.kubernetes.io/zone']": metadata.labels["topology.kubernetes.io/zone"] ?? ""
+  }
   const resolved: Record<string, string> = {}
   for (const { name, value = "", valueFrom } of env) {
     resolved[name] = valueFrom === undefined
@@ -131,7 +136,8 @@ export const describePod = ({ directory, image, network }: Site, pod: Pod, secre
       for (const { isWritable, source } of mounts) if (isWritable) applyFsGroup(source, securityContext)
     },
     liveness: [container.startupProbe, container.livenessProbe].filter((one) => one !== undefined).map(probe),
-    readiness: probe(container.readinessProbe),
+    readiness: (...args) =>
+      probe(container.readinessProbe ?? assert.fail(`${hostname} has no readiness probe`))(...args),
     preStop: container.lifecycle?.preStop.exec.command,
     graceMs: 1000 * terminationGracePeriodSeconds
   }

@@ -1,13 +1,14 @@
 /** The replicas of the manifests: the pods that the real controllers create, with the names that they publish. */
 import { makeIdentity, until } from "@distkv/harness"
 import assert from "node:assert/strict"
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import { mkdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
 import { type ControlPlane, namespace } from "./ControlPlane.ts"
 import type { Deployment, Site } from "./Deployment.ts"
 import { describePod, type Pod, type Secrets } from "./Kubelet.ts"
 import { probeByCommand } from "./Probes.ts"
 import { deployFolder, patienceMs, step } from "./Run.ts"
+import { checkSpread, createMachines, type Machine, withoutZones } from "./Scheduling.ts"
 
 type Kubectl = ControlPlane["kubectl"]
 
@@ -17,7 +18,7 @@ interface Endpoint {
   readonly conditions: { readonly ready: boolean }
 }
 
-const list = async <A>(kubectl: Kubectl, ...what: ReadonlyArray<string>): Promise<ReadonlyArray<A>> =>
+export const list = async <A>(kubectl: Kubectl, ...what: ReadonlyArray<string>): Promise<ReadonlyArray<A>> =>
   JSON.parse(await kubectl("get", ...what, "--output=json")).items
 
 /** Retries an assertion, because controllers work in the background. */
@@ -42,20 +43,6 @@ const createNamespace = async (kubectl: Kubectl): Promise<void> => {
   await assert.rejects(kubectl("run", "unrestricted", "--image=distkv", "--dry-run=server"), /violates PodSecurity/)
 }
 
-/** Does a scheduler's work. A service that is not headless ignores pods without a node. */
-const bindPods = async (kubectl: Kubectl, directory: string, pods: ReadonlyArray<Pod>): Promise<void> => {
-  const node = { apiVersion: "v1", kind: "Node", metadata: { name: "machine" } }
-  const bindings = pods.map(({ metadata: { name } }) => ({
-    apiVersion: "v1",
-    kind: "Binding",
-    metadata: { name },
-    target: { kind: "Node", name: node.metadata.name }
-  }))
-  const file = join(directory, "bindings.json")
-  writeFileSync(file, JSON.stringify({ apiVersion: "v1", kind: "List", items: [node, ...bindings] }))
-  await kubectl("create", "--filename", file)
-}
-
 const makeTlsSecret = (directory: string): Secrets[string] => {
   mkdirSync(directory)
   const files = makeIdentity(directory, "tls", {
@@ -72,7 +59,13 @@ export interface Pods extends Pick<Deployment, "publish"> {
 }
 
 /** Applies the manifests in `folder`, whose Services are `service` and `service-peers`. */
-export const createPods = async (site: Site, kubectl: Kubectl, folder: string, service: string): Promise<Pods> => {
+export const createPods = async (
+  site: Site,
+  kubectl: Kubectl,
+  folder: string,
+  service: string,
+  machines: ReadonlyArray<Machine> = withoutZones
+): Promise<Pods> => {
   const apply = ["apply", "--kustomize", folder, "--validate=strict"]
   await step("a namespace enforces the pod security level restricted", () => createNamespace(kubectl))
   await step(
@@ -80,14 +73,16 @@ export const createPods = async (site: Site, kubectl: Kubectl, folder: string, s
     () => kubectl(...apply, "--dry-run=server")
   )
   const pods = await step("the controller creates all pods before one is ready", async () => {
+    await createMachines(kubectl, site.directory, machines)
     await kubectl(...apply)
-    return eventually("there are three pods", async () => {
+    return eventually("three pods are scheduled", async () => {
       const found = await list<Pod>(kubectl, "pods")
       assert.equal(found.length, 3)
+      assert(found.every(({ spec }) => spec.nodeName !== undefined))
       return found
     })
   })
-  await bindPods(kubectl, site.directory, pods)
+  await step("the scheduler gives each a machine of its own", () => checkSpread(pods))
 
   let addresses: ReadonlyArray<string> = []
   const report = async (ready: "True" | "False"): Promise<void> => {

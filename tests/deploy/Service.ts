@@ -7,16 +7,19 @@ import { Cluster, type Instance, startAll, stopAll } from "./Cluster.ts"
 import { readCompose } from "./Compose.ts"
 import type { ControlPlane } from "./ControlPlane.ts"
 import type { Site } from "./Deployment.ts"
-import { buildImage } from "./Image.ts"
+import { addStandalone, buildImage } from "./Image.ts"
+import { checkJob, createJob, listMembers } from "./Job.ts"
 import { describePod } from "./Kubelet.ts"
 import { createPods } from "./Kubernetes.ts"
 import { deployFolder, step } from "./Run.ts"
 import { enter } from "./Sandbox.ts"
+import { withoutZones, withZones } from "./Scheduling.ts"
 
 /** The folders of `deploy` that have a service. */
-type Folder = "service" | "run"
+type Folder = "service" | "run" | "run/python"
 
 const withImage = async (site: Site, folder: Folder): Promise<Site> => {
+  if (folder === "run/python") await step("the standalone folder is packed", () => addStandalone(site.context))
   const build = () => buildImage(site.directory, join(site.context, folder), "shop")
   return { ...site, image: await step("the steps of its Dockerfile succeed", build) }
 }
@@ -80,13 +83,26 @@ export const checkService = async (
   const shop = folder === "service"
     ? { ...variables, KV_SECRET: secret, KV_BACKUP: backup }
     : { DISTKV_SECRET: secret, ...recipe === "bucket" && { ...variables, DISTKV_BACKUP: backup } }
-  const manifests = join(deployFolder, folder, "kubernetes", recipe)
-  const { pods, publish, reportReady } = await createPods(site, kubectl, manifests, "shop")
+  const isRun = folder !== "service"
+  // The two images of `run` share their manifests. One is tried with zones, and the other without.
+  const machines = folder === "run" ? withZones : withoutZones
+  const manifests = join(deployFolder, isRun ? "run" : folder, "kubernetes", recipe)
+  const { pods, publish, reportReady } = await createPods(site, kubectl, manifests, "shop", machines)
   // Only the service on Redis has a listener for SIGTERM.
-  const replicas = pods.map((pod) => ({ ...describePod(site, pod, { shop }), exitCode: folder === "run" ? 0 : 143 }))
+  const replicas = pods.map((pod) => ({ ...describePod(site, pod, { shop }), exitCode: isRun ? 0 : 143 }))
   const cluster = new Cluster(site, { replicas, isExposed: true, publish })
+  const jobs: Array<Instance> = []
+  if (isRun) {
+    const job = await createJob(site, kubectl, recipe === "bucket" ? "job-bucket" : "job", { shop })
+    jobs.push(await checkJob(site, cluster, job))
+    await step(machines === withZones ? "each zone has a voter" : "the voters have no zone", async () => {
+      const voters = (await listMembers(cluster.instances[0]!)).filter(({ standing }) => standing === "voter")
+      assert.deepEqual(new Set(voters.map(({ zone }) => zone ?? undefined)), new Set(machines.map(({ zone }) => zone)))
+    })
+    await stopAll(cluster.instances)
+  }
   await countThroughRestarts(site, cluster, reportReady)
-  await checkLogs(cluster.instances, [secret, variables.AWS_SECRET_ACCESS_KEY])
+  await checkLogs([...cluster.instances, ...jobs], [secret, variables.AWS_SECRET_ACCESS_KEY])
   await stop()
 }
 

@@ -20,14 +20,15 @@ const help = `usage: npm run deploy:check -- [CHECK …] [options]
 
 Checks the files in deploy with their real parsers, and runs three replicas of each as processes. Default: all of
 
-  compose kubernetes kubernetes-tls service service-volumes run-compose run-bucket run-volumes redis-compose systemd
+  compose kubernetes kubernetes-tls service service-volumes run-compose run-bucket run-volumes run-python
+  redis-compose systemd
 
   --packed DIRECTORY   use the output of npm run pack, instead of packing again
   --keep               keep the logs and data, as after a failure
 
 It needs Linux, root for the namespaces, the npm registry, and these programs, but no container engine:
 
-  apt-get install bubblewrap curl iproute2 openssl systemd
+  apt-get install bubblewrap curl iproute2 openssl python3-redis systemd
   micromamba create -p DIR -c conda-forge docker-compose etcd kubernetes-client=1.34 kubernetes-server=1.34 minio-server
 
 Put DIR/bin first in PATH.`
@@ -41,7 +42,16 @@ const onKubernetes = (
   check: (site: Site, kubectl: ControlPlane["kubectl"]) => Promise<void>,
   ...programs: ReadonlyArray<string>
 ): Platform => ({
-  programs: ["etcd", "kube-apiserver", "kube-controller-manager", "kubectl", "curl", "openssl", ...programs],
+  programs: [
+    "etcd",
+    "kube-apiserver",
+    "kube-controller-manager",
+    "kube-scheduler",
+    "kubectl",
+    "curl",
+    "openssl",
+    ...programs
+  ],
   check: async (site) => {
     const { kubectl, stop } = await step("an API server starts", () => startControlPlane(site))
     await check(site, kubectl)
@@ -61,6 +71,7 @@ const platforms = new Map<string, Platform>([
   ["run-compose", { programs: ["docker-compose", "curl"], check: checkRunOnCompose }],
   ["run-bucket", onKubernetes((site, kubectl) => checkService(site, kubectl, "run", "bucket"), "minio")],
   ["run-volumes", onKubernetes((site, kubectl) => checkService(site, kubectl, "run", "volumes"), "minio")],
+  ["run-python", onKubernetes((site, kubectl) => checkService(site, kubectl, "run/python", "volumes"), "minio")],
   ["redis-compose", { programs: ["docker-compose", "curl"], check: checkRedisOnCompose }],
   ["systemd", { programs: ["systemd-analyze", "curl"], check: async (site) => runTrial(site, await readSystemd(site)) }]
 ])

@@ -22,14 +22,24 @@ spec:
         fsGroup: 1000
         seccompProfile:
           type: RuntimeDefault
-      # The loss of one machine must not take most voters.
+      # The loss of one zone must not take most voters.
       topologySpreadConstraints:
         - maxSkew: 1
-          topologyKey: kubernetes.io/hostname
+          topologyKey: topology.kubernetes.io/zone
           whenUnsatisfiable: ScheduleAnyway
           labelSelector:
             matchLabels:
               app.kubernetes.io/name: shop
+      # Nor must that of one machine. A second constraint above would be ignored on machines without a zone.
+      affinity:
+        podAntiAffinity:
+          preferredDuringSchedulingIgnoredDuringExecution:
+            - weight: 100
+              podAffinityTerm:
+                topologyKey: kubernetes.io/hostname
+                labelSelector:
+                  matchLabels:
+                    app.kubernetes.io/name: shop
       containers:
         - name: shop
           image: shop
@@ -47,6 +57,12 @@ spec:
               value: shop-peers.$(POD_NAMESPACE).svc:12000
             - name: DISTKV_CLUSTER
               value: production
+            # With more than three replicas, this spreads the votes too. Pods have the label from Kubernetes 1.35 on.
+            # Without it, the variable is empty, and counts as unset.
+            - name: DISTKV_ZONE
+              valueFrom:
+                fieldRef:
+                  fieldPath: metadata.labels['topology.kubernetes.io/zone']
             - name: DISTKV_EPHEMERAL
               value: "true"
             - name: DISTKV_TAKEOVER_AFTER

@@ -35,7 +35,7 @@ jobs:
           git config --global --add safe.directory "$PWD"
           apt-get -qq update
           apt-get -qq install --no-install-recommends bubblewrap chromium fonts-dejavu-core iproute2 nginx \
-            openssh-client prometheus python3-redis redis-server redis-tools strace systemd
+            openssh-client pkg-config prometheus python3-redis redis-server redis-tools strace systemd valgrind
       - if: >-
           contains(fromJSON('["judges", "deploy", "long-forms"]'), matrix.part) ||
           startsWith(matrix.part, 'chaos') || startsWith(matrix.part, 'fuzz')

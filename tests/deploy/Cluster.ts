@@ -9,6 +9,12 @@ import { searchPath } from "./Image.ts"
 import { patienceMs } from "./Run.ts"
 import { enter, findCommand, type Mount, type Sandbox } from "./Sandbox.ts"
 
+/** A part of the output of `distkv status --json`. */
+interface Status {
+  readonly members: ReadonlyArray<{ readonly id: string; readonly standing: string }>
+  readonly replica: { readonly criticalZones?: ReadonlyArray<string> }
+}
+
 /** One replica, across its restarts. */
 export class Instance {
   readonly replica: Replica
@@ -37,6 +43,18 @@ export class Instance {
       await probe(this.sandbox, this.address)
       return true
     }, 1000)
+  }
+
+  /** Runs a command in the running container, as `kubectl exec` does. */
+  private exec(...command: ReadonlyArray<string>): Promise<string> {
+    const { child, sandbox: { env, user } } = this
+    assert(child !== undefined)
+    const target = [`--target=${findCommand(pidOf(child))}`, "--mount", "--net", "--pid", "--uts"]
+    return readOutput(["nsenter", ...target, `--setuid=${user.uid}`, `--setgid=${user.gid}`, ...command], { env })
+  }
+
+  async readStatus(): Promise<Status> {
+    return JSON.parse(await this.exec("distkv", "status", "--json"))
   }
 
   async stop(): Promise<void> {

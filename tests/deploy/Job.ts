@@ -1,5 +1,5 @@
 /** The Job of `deploy/run`, whose node never votes. */
-import { readOutput, until } from "@distkv/harness"
+import { until } from "@distkv/harness"
 import assert from "node:assert/strict"
 import { readFile } from "node:fs/promises"
 import { join } from "node:path"
@@ -9,17 +9,6 @@ import type { Replica, Site } from "./Deployment.ts"
 import { describePod, type Pod, type Secrets } from "./Kubelet.ts"
 import { list } from "./Kubernetes.ts"
 import { deployFolder, patienceMs, step } from "./Run.ts"
-import { enter } from "./Sandbox.ts"
-
-interface Member {
-  readonly id: string
-  readonly standing: string
-  readonly zone?: string | null
-}
-
-/** The members as the node of this container knows them. */
-export const listMembers = async ({ sandbox }: Instance): Promise<ReadonlyArray<Member>> =>
-  JSON.parse(await readOutput(enter(sandbox, ["distkv", "status", "--json"]))).members
 
 export const createJob = (
   site: Site,
@@ -59,7 +48,7 @@ export const checkJob = async (site: Site, cluster: Cluster, job: Replica): Prom
     const [stopping, staying] = cluster.instances
     assert(stopping !== undefined && staying !== undefined)
     await stopping.stop()
-    const jobs = (await listMembers(staying)).filter(({ id }) => id.startsWith(job.sandbox.hostname))
+    const jobs = (await staying.readStatus()).members.filter(({ id }) => id.startsWith(job.sandbox.hostname))
     assert.deepEqual(new Set(jobs.map(({ standing }) => standing)), new Set(["learner"]))
     await startAll([stopping])
     await long.stop()

@@ -59,6 +59,8 @@ export const enter = (sandbox: Sandbox, command: ReadonlyArray<string>): Command
     "ip",
     ...["netns", "exec", namespace],
     ...enterRoot(root, mounts),
+    // A container can write there even if its root is read-only. The node needs that for its local socket.
+    ...["--chmod", "1777", "/dev/shm"],
     ...["--remount-ro", "/", "--as-pid-1", "--unshare-uts", "--hostname", hostname, "--clearenv"],
     ...Object.entries(env).flatMap((variable) => ["--setenv", ...variable]),
     ...["setpriv", `--reuid=${user.uid}`, `--regid=${user.gid}`, "--bounding-set=-all", "--inh-caps=-all"],

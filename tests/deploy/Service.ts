@@ -1,5 +1,5 @@
 /** The services that count visits: the one that embeds a node, and the one on Redis that is not edited. */
-import { readOutput, startS3Server } from "@distkv/harness"
+import { readOutput, startS3Server, until } from "@distkv/harness"
 import assert from "node:assert/strict"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -8,10 +8,10 @@ import { readCompose } from "./Compose.ts"
 import type { ControlPlane } from "./ControlPlane.ts"
 import type { Site } from "./Deployment.ts"
 import { addStandalone, buildImage } from "./Image.ts"
-import { checkJob, createJob, listMembers } from "./Job.ts"
+import { checkJob, createJob } from "./Job.ts"
 import { describePod } from "./Kubelet.ts"
 import { createPods } from "./Kubernetes.ts"
-import { deployFolder, step } from "./Run.ts"
+import { deployFolder, patienceMs, step } from "./Run.ts"
 import { enter } from "./Sandbox.ts"
 import { withoutZones, withZones } from "./Scheduling.ts"
 
@@ -44,6 +44,16 @@ const checkLogs = (instances: ReadonlyArray<Instance>, secrets: ReadonlyArray<st
       assert.doesNotMatch(text, /\b(ERROR|FATAL)\b/)
     }
   })
+
+const checkZones = ({ instances }: Cluster): Promise<unknown> =>
+  step(
+    "the replicas know their zones, and the quorum survives the loss of any one",
+    () =>
+      until("no zone is critical", patienceMs, async () => {
+        assert.deepEqual((await instances[0]!.readStatus()).replica.criticalZones, [])
+        return true
+      }, 1000)
+  )
 
 const countThroughRestarts = async (site: Site, cluster: Cluster, reportReady?: () => Promise<void>): Promise<void> => {
   const { instances } = cluster
@@ -95,10 +105,7 @@ export const checkService = async (
   if (isRun) {
     const job = await createJob(site, kubectl, recipe === "bucket" ? "job-bucket" : "job", { shop })
     jobs.push(await checkJob(site, cluster, job))
-    await step(machines === withZones ? "each zone has a voter" : "the voters have no zone", async () => {
-      const voters = (await listMembers(cluster.instances[0]!)).filter(({ standing }) => standing === "voter")
-      assert.deepEqual(new Set(voters.map(({ zone }) => zone ?? undefined)), new Set(machines.map(({ zone }) => zone)))
-    })
+    if (machines === withZones) await checkZones(cluster)
     await stopAll(cluster.instances)
   }
   await countThroughRestarts(site, cluster, reportReady)

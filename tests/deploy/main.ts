@@ -123,6 +123,7 @@ const needed = new Set([
   "bwrap",
   "ip",
   "npm",
+  "nsenter",
   "setpriv",
   "unshare",
   ...[...chosen.values()].flatMap(({ programs }) => programs)

@@ -3,5 +3,5 @@
 import { Redis } from "ioredis"
 
 const redis = new Redis(process.env.REDIS_URL)
-console.log("migration", await redis.incr("migrations"))
+process.stdout.write(`migration ${await redis.incr("migrations")}\n`)
 await redis.quit()

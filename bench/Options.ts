@@ -21,14 +21,16 @@ export interface Options {
   readonly install: boolean
   readonly against: string | undefined
   readonly packed: string | undefined
-  readonly prove: boolean
+  readonly of: string | undefined
+  readonly top: number | undefined
+  readonly again: boolean
   readonly from: string | undefined
   readonly help: boolean
   /** The arguments as they were given. */
   readonly args: ReadonlyArray<string>
 }
 
-export const help = `npm run bench -- [NAME,…] [options]     without a name, all sections run
+export const help = `npm run bench -- [NAME,…] [options]     without a name, all sections but meter run
 
   --quick          short turns on shared clusters; only shows that everything works
   --clients LIST   numbers of concurrent clients
@@ -48,15 +50,19 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
                    redis: some of get, get-follower, set, set-follower, get-beside-set, chain, chains-48, sets-64,
                    gets-64, sets-piped, gets-piped, job, backlog, messages, large
                    failover: some of killed, frozen
+                   meter: some of get, get-follower, set, gets-64, sets-64, get-50k, set-50k, job, kv.get, kv.set,
+                   kv.sets-64, kv.get-50k, kv.set-50k, kv.queue, client.get, client.set, http.get, http.set, idle
   --at leader|all  etcd: the nodes that the clients call (default leader)
   --dir DIR        parent of the data directories (default: the system's temporary directory)
   --json FILE      file for the results (default bench/results/NAME.json, NAME-native.json with the addon;
                    bench/results/quick with --quick)
-  --install        first install wrk, etcd, Go and Redis (needs Debian and root); an etcd earlier on the PATH is still preferred
-  --against COMMIT check: the commit or released version to compare with (default HEAD);
-                   ordinary: the same, or a packed .tgz file (default 0.4.0); redis: likewise (default 0.5.0)
-  --packed FILE    ordinary, redis: a packed distkv to measure, instead of packing this checkout
-  --prove          check: compare this checkout with itself, and with itself slowed down by 10 %
+  --install        first install wrk, etcd, Go, Redis and valgrind (needs Debian and root); an etcd earlier on the PATH is still preferred
+  --against COMMIT the commit, released version or packed .tgz file to compare with; ordinary (default 0.4.0),
+                   redis (default: the last release), and meter, which also takes a .json file that it has saved
+  --packed FILE    ordinary, redis, meter: a packed distkv to measure, instead of this checkout
+  --of COMMIT      meter: what to count instead of this checkout, in the same forms as --against
+  --top N          meter: list N files, functions, kinds of machine code and native functions for each row
+  --again          meter: also count code that was counted before
   --from DIR       document: directory of the results (default bench/results)
 `
 
@@ -78,7 +84,9 @@ const config = {
   install: { type: "boolean", default: false },
   against: { type: "string" },
   packed: { type: "string" },
-  prove: { type: "boolean", default: false },
+  of: { type: "string" },
+  top: { type: "string" },
+  again: { type: "boolean", default: false },
   from: { type: "string" },
   help: { type: "boolean", default: false }
 } as const
@@ -103,7 +111,7 @@ export const select = <Name extends string>(
 /** Throws if the options are invalid. */
 export const parseOptions = (args: ReadonlyArray<string>): Options => {
   const { values } = parseArgs({ args: [...args], options: config })
-  const number = (name: "rounds" | "seconds" | "warm-up" | "writes" | "minutes") => {
+  const number = (name: "rounds" | "seconds" | "warm-up" | "writes" | "minutes" | "top") => {
     const text = values[name]
     return text === undefined ? undefined : parsePositive(name, text)
   }
@@ -128,7 +136,9 @@ export const parseOptions = (args: ReadonlyArray<string>): Options => {
     install: values.install,
     against: values.against,
     packed: values.packed,
-    prove: values.prove,
+    of: values.of,
+    top: number("top"),
+    again: values.again,
     from: values.from,
     help: values.help,
     args

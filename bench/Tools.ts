@@ -3,6 +3,7 @@ import { execFileSync, spawnSync } from "node:child_process"
 import { packages as etcdPackages, readEtcdVersion } from "./clusters/EtcdCluster.ts"
 import { packages as redisPackages } from "./footprint/Redis.ts"
 import { packages as wrkPackages } from "./load/Wrk.ts"
+import { packages as meterPackages } from "./meter/Valgrind.ts"
 
 const canRun = (command: string, ...args: ReadonlyArray<string>) => spawnSync(command, args).error === undefined
 
@@ -25,6 +26,7 @@ export const needWrk = (section: string): void => {
 
 export const installTools = (): void => {
   const env = { ...process.env, DEBIAN_FRONTEND: "noninteractive" }
-  const install = ["install", "-y", "-q", "--no-install-recommends", ...wrkPackages, ...etcdPackages, ...redisPackages]
+  const packages = [...wrkPackages, ...etcdPackages, ...redisPackages, ...meterPackages]
+  const install = ["install", "-y", "-q", "--no-install-recommends", ...packages]
   for (const args of [["update", "-q"], install]) execFileSync("apt-get", args, { stdio: ["ignore", 2, 2], env })
 }

@@ -5,7 +5,6 @@ import { document } from "./document.ts"
 import { help, type Options, parseOptions } from "./Options.ts"
 import { closeShared } from "./Rounds.ts"
 import type { Section } from "./Section.ts"
-import { check } from "./sections/check.ts"
 import { client } from "./sections/client.ts"
 import { cost } from "./sections/cost.ts"
 import { etcdProtocol } from "./sections/etcd/protocol.ts"
@@ -14,6 +13,7 @@ import { footprint } from "./sections/footprint.ts"
 import { growth } from "./sections/growth.ts"
 import { history } from "./sections/history.ts"
 import { jobs } from "./sections/jobs.ts"
+import { meter } from "./sections/meter.ts"
 import { ordinary } from "./sections/ordinary.ts"
 import { peers } from "./sections/peers.ts"
 import { profile } from "./sections/profile.ts"
@@ -41,7 +41,7 @@ const everything: ReadonlyArray<Section> = [
   growth,
   profile
 ]
-const byName = new Map([...everything, check].map((section) => [section.name, section]))
+const byName = new Map([...everything, meter].map((section) => [section.name, section]))
 
 const usage =
   `${help}\n  document         writes the tables and plots of all results to results.md in their directory\n${
@@ -93,10 +93,12 @@ const readCommandLine = (): { readonly options: Options; readonly sections: Read
 const main = async (): Promise<void> => {
   const { options, sections } = readCommandLine()
   if (options.help) return console.log(usage)
-  if (sections === "document") return document(options, [...everything, check].map(({ name }) => name))
+  if (sections === "document") return document(options, [...everything, meter].map(({ name }) => name))
   if (options.install) installTools()
   try {
-    await withBundle(() => runAll(sections, options))
+    const run = (): Promise<void> => runAll(sections, options)
+    // The meter makes a bundle of its own.
+    await (sections.every((section) => section === meter) ? run() : withBundle(run))
   } finally {
     await closeShared()
   }

@@ -35,7 +35,7 @@ export interface Packed {
 }
 
 /** Packs the checkout at `root` into the folder `to`. */
-const pack = async (root: string, to: string): Promise<Packed> => {
+export const pack = async (root: string, to: string): Promise<Packed> => {
   await readOutput(["npm", "run", "pack", "--", "--no-parts", "--to", to], { cwd: root })
   const find = (name: RegExp): string | undefined =>
     readdirSync(to).filter((file) => name.test(file)).map((file) => join(to, file))[0]

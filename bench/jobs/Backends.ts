@@ -92,7 +92,7 @@ const openNode = async (options: Promises.NodeOptions, project: string | undefin
 }
 
 /** The parts that are used of two packages, which only this benchmark installs. */
-interface BullMq {
+export interface BullMq {
   readonly Queue: new(name: string, options: object) => {
     readonly add: (name: string, data: object) => Promise<unknown>
     readonly upsertJobScheduler: (name: string, options: object) => Promise<unknown>
@@ -100,8 +100,9 @@ interface BullMq {
   }
   readonly Worker: new(name: string, handler: Handler, options: object) => Closable
 }
-type Redis = new(options: object) => Backend["cache"] & Pick<Backend, "increment"> & {
+export type Redis = new(options: object) => Backend["cache"] & Pick<Backend, "increment"> & {
   readonly on: (event: string, listener: () => void) => InstanceType<Redis>
+  readonly quit: () => Promise<unknown>
   readonly incr: (key: string) => Promise<unknown>
   readonly hget: (key: string, field: string) => Promise<unknown>
   readonly hset: (key: string, field: string, value: string) => Promise<unknown>

@@ -91,7 +91,7 @@ const describeMachine = (folder: string, loadBefore: number): Machine => ({
   loadBefore
 })
 
-const readCommit = (): string => {
+export const readCommit = (): string => {
   try {
     return execFileSync("git", ["describe", "--always", "--dirty"], { cwd: import.meta.dirname, encoding: "utf8" })
       .trim()
@@ -110,7 +110,7 @@ export const resultsFile = (section: string, by: Encryption, folder: string): st
 const formatTable = ({ heads, rows, title }: Table): string => {
   const all = [heads, ...rows]
   const widths = heads.map((_, column) => maximum(all.map((row) => row[column]?.length ?? 0)))
-  const isText = heads.map((_, column) => rows.every((row) => !/^[\d–—<]/.test(row[column] ?? "")))
+  const isText = heads.map((_, column) => rows.every((row) => !/^(-?\d|[–—<])/.test(row[column] ?? "")))
   const lines = all.map((row) =>
     row.map((cell, column) =>
       isText[column] === true || column === 0 ? cell.padEnd(widths[column] ?? 0) : cell.padStart(widths[column] ?? 0)
@@ -126,7 +126,7 @@ const withoutPaths = (args: ReadonlyArray<string>): ReadonlyArray<string> =>
 const addVersion = (chart: Chart, etcd: string): Chart => ({ ...chart, title: `${chart.title} (etcd ${etcd})` })
 
 /** Saves and prints the results of a section. */
-export const reporter = (section: string, title: string, options: Options, runs = defaultRuns) => {
+export const reporter = (section: string, title: string, options: Options) => {
   const began = performance.now()
   const load = loadavg()[0] ?? 0
   const folder = options.quick ? join(resultsFolder, "quick") : resultsFolder
@@ -145,7 +145,7 @@ export const reporter = (section: string, title: string, options: Options, runs 
         command: ["npm run bench --", section, ...withoutPaths(options.args)].join(" "),
         commit: readCommit(),
         encryption,
-        runs,
+        runs: defaultRuns,
         etcd,
         machine: describeMachine(options.dir, load),
         ...findings,

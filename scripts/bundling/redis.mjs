@@ -29,22 +29,40 @@ const replace = (id, makeCode) => ({
   }
 })
 
-/** The code in place of `execution/ThreadProgram.ts`. */
-export const threadProgramModule = async () => {
+/** @param {"hidden" | false} sourcemap */
+const bundleThread = async (sourcemap) => {
   const lua = `import { gunzipSync } from "node:zlib"
 export const readLuaBinary = () => gunzipSync(Buffer.from("${
     gzipSync(readFileSync(luaFile)).toString("base64")
   }", "base64"))`
-  const { output: [{ code }] } = await build({
+  const { output: [chunk] } = await build({
     input: join(sources, "execution", "RedisThreadMain.ts"),
     platform: "node",
     plugins: [replace(/[\\/]LuaBinary\.ts$/, () => lua)],
     transform: { target: `node${neededNode}` },
     write: false,
-    output: { format: "cjs", strict: true, codeSplitting: false, minify: true }
+    output: {
+      format: "cjs",
+      strict: true,
+      codeSplitting: false,
+      minify: true,
+      sourcemap,
+      // The names at the top of evaluated text would be global.
+      postBanner: "(() => {",
+      postFooter: "})()"
+    }
   })
-  // The names at the top of evaluated text would be global.
-  return `export const findProgram = () => ${JSON.stringify(`(() => {${code}\n})()`)}\n`
+  return chunk
 }
+
+/** The code in place of `execution/ThreadProgram.ts`. */
+export const threadProgramModule = async () =>
+  `export const findProgram = () => ${JSON.stringify((await bundleThread(false)).code)}\n`
+
+/**
+ * The source map of that program. It is not published: the benchmark's meter names the thread's files with it.
+ * @public
+ */
+export const mapThreadProgram = async () => (await bundleThread("hidden")).map?.toString()
 
 export const redisThread = replace(/[\\/]ThreadProgram\.ts$/, threadProgramModule)

@@ -1,5 +1,6 @@
 /** Builds of `distkv/promises` for the meter. */
-import { existsSync, symlinkSync, writeFileSync } from "node:fs"
+import { repository, system } from "@distkv/harness"
+import { existsSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import { join } from "node:path"
 import { pathToFileURL } from "node:url"
@@ -11,11 +12,28 @@ interface BundlingScript {
   readonly mapThreadProgram?: () => Promise<string>
 }
 
+interface Manifest {
+  readonly dependencies?: { readonly lmdb?: string }
+  readonly optionalDependencies?: { readonly koffi?: string }
+}
+
 /** Where a build has the source map of Redis' thread. A packed file has none. */
 export const locateThreadMap = (entry: string): string => `${entry}.thread.map`
 
-/** Returns the entry's file. */
+const readNativeVersions = (root: string): string => {
+  const manifest = JSON.parse(readFileSync(join(root, "package.json"), "utf8")) as Manifest
+  return `${manifest.dependencies?.lmdb} ${manifest.optionalDependencies?.koffi}`
+}
+
+/** Returns the entry's file. A bundle needs only the native packages, so npm runs only if ours do not fit. */
 export const installPacked = async (file: string, folder: string): Promise<string> => {
+  system("tar", "-xzf", file, "-C", folder)
+  const unpacked = join(folder, "package")
+  const bundle = join(unpacked, "dist", "promises")
+  if (existsSync(join(bundle, "index.mjs")) && readNativeVersions(unpacked) === readNativeVersions(repository)) {
+    symlinkSync(join(repository, "node_modules"), join(unpacked, "node_modules"))
+    return join(bundle, "index.js")
+  }
   const { root } = await install(join(folder, "project"), file)
   return createRequire(`${root}/`).resolve("distkv/promises")
 }

@@ -1,11 +1,9 @@
 /** Runs the rows on one build under valgrind, and reads the counts. */
-import { atExit, drawPort, fillOnce, pidOf, spawnChild } from "@distkv/harness"
+import { atExit, drawPort, pidOf, repository, spawnChild } from "@distkv/harness"
 import { once } from "node:events"
 import { existsSync, readFileSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { build } from "rolldown"
-import { install, ioredis } from "../footprint/Installs.ts"
-import { bullmq } from "../jobs/Replicas.ts"
 import { attribute } from "./Attribution.ts"
 import { locateThreadMap } from "./Builds.ts"
 import type { Result } from "./Counts.ts"
@@ -25,8 +23,8 @@ const drawPorts = async (): Promise<Assignment["ports"][number]> => ({
   http: await drawPort()
 })
 
-const installClients = (): Promise<string> =>
-  fillOnce("meter-clients", [bullmq, ioredis], (project) => install(project, bullmq, ioredis))
+/** The examples have BullMQ and `ioredis` installed, in locked versions. */
+const clients = join(repository, "examples")
 
 /** Stripping its types under valgrind would take longer than a row. */
 const bundleProgram = async (file: string): Promise<string> => {
@@ -36,7 +34,6 @@ const bundleProgram = async (file: string): Promise<string> => {
 
 export const countRows = async (entry: string, folder: string, plan: Plan): Promise<Result["rows"]> => {
   const [countsFile, pollsFile] = [join(folder, "counts.txt"), join(folder, "polls.json")]
-  const clients = plan.names.includes("job") ? await installClients() : undefined
   const ports = [await drawPorts(), await drawPorts(), await drawPorts()]
   const assignment: Assignment = { ...plan, entry, clients, ports, pollsFile }
   const program = await bundleProgram(join(folder, "the-meter.mjs"))

@@ -2,9 +2,8 @@
 import type { Level } from "../Contender.ts"
 import type { CallerResult } from "../load/Callers.ts"
 
-/** The content of a process: three nodes in memory, one node with SSH and disk, or a client of etcd. */
+/** The content of a process: one node with SSH and disk, or a client of etcd. */
 export type Assignment =
-  | { readonly kind: "memory" }
   | { readonly kind: "node"; readonly directory: string; readonly nodeId: string; readonly join: string | null }
   | { readonly kind: "etcd3"; readonly hosts: ReadonlyArray<string> }
 

@@ -10,8 +10,6 @@ import { makeDirectories, nodeIds } from "./Services.ts"
 export interface ServersOptions {
   /** Default 3. */
   readonly nodes?: number
-  /** The `distkv.mjs` to run. Default: this checkout's. */
-  readonly program?: string
   readonly nodeFlags?: ReadonlyArray<string>
   /** Further options of `distkv start`. */
   readonly startFlags?: ReadonlyArray<string>
@@ -62,12 +60,12 @@ const startNode = (
   folder: string,
   id: string,
   joinFlags: ReadonlyArray<string>,
-  { env, flagsOf, nodeFlags = [], program = programFile, startFlags = [] }: ServersOptions,
+  { env, flagsOf, nodeFlags = [], startFlags = [] }: ServersOptions,
   limitMs = defaultLimitMs
 ): Promise<RunningNode> => {
   const flags = ["--node-id", id, "--raft", "127.0.0.1:0", "--http", "127.0.0.1:0", "--log-level", "warn"]
   return launchNode({
-    program: [process.execPath, ...nodeFlags, program],
+    program: [process.execPath, ...nodeFlags, programFile],
     dataDir: join(folder, id),
     flags: [...flags, ...startFlags, ...flagsOf?.(id) ?? [], ...joinFlags],
     env,

@@ -13,7 +13,7 @@ import type { CallerResult } from "../load/Callers.ts"
 import { mergeHistograms, summarizeLatency } from "../load/Percentiles.ts"
 import type { EtcdCluster } from "./EtcdCluster.ts"
 import { defaultLimitMs, longLimitMs } from "./Limits.ts"
-import { ownPrograms, startScript } from "./Programs.ts"
+import { startScript } from "./Programs.ts"
 import type {
   Assignment,
   ClientReply,
@@ -39,8 +39,8 @@ export const makeDirectories = async (folder: string, nodes: number): Promise<Re
   return directories
 }
 
-const launch = (assignment: Assignment, program = ownPrograms.service, env: Readonly<Record<string, string>> = {}) =>
-  startScript(program, [JSON.stringify(assignment)], env)
+const launch = (assignment: Assignment) =>
+  startScript(new URL("service.ts", import.meta.url), [JSON.stringify(assignment)])
 
 /** Sends a request to a service or a client, and waits for the reply. A reply of failure becomes an error. */
 export const request = <Reply extends ServiceReply | ClientReply | CountReply = ServiceReply>(
@@ -134,18 +134,6 @@ const make = (name: string, begin: (children: Array<ChildProcess>) => Promise<vo
     }
   }
 }
-
-/** `program` is the `service.ts` to run. Default: this checkout's. */
-export const inMemory = (
-  { env, name = "memory", program }: {
-    readonly name?: string
-    readonly program?: URL
-    readonly env?: Readonly<Record<string, string>>
-  } = {}
-): Services =>
-  make(name, async (children) => {
-    children.push(launch({ kind: "memory" }, program, env))
-  })
 
 const known = new Map<string, Services>()
 

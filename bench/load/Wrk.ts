@@ -1,6 +1,5 @@
 /** HTTP load from `wrk`, which needs less processor time per request than any generator in JavaScript. */
 import { readOutput } from "@distkv/harness"
-import type { ChildProcess } from "node:child_process"
 import { fileURLToPath } from "node:url"
 import { type Level, type LoadResult, roundClients } from "../Contender.ts"
 
@@ -13,8 +12,7 @@ const script = fileURLToPath(new URL("wrk.lua", import.meta.url))
 export const wrk = async (
   addresses: ReadonlyArray<string>,
   level: Level,
-  ms: number,
-  onStart?: (child: ChildProcess) => void
+  ms: number
 ): Promise<LoadResult> => {
   const at = level.clients >= addresses.length ? addresses : addresses.slice(0, 1)
   const connections = String(roundClients(level.clients, at.length))
@@ -30,7 +28,7 @@ export const wrk = async (
   }
   const size = [`-t${at.length}`, `-c${connections}`, `-d${Math.ceil(ms / 1000)}s`]
   const args = [...size, "--timeout", "10s", "-s", script, `http://${at[0] ?? ""}`]
-  const printed = await readOutput(["wrk", ...args], { env }, onStart)
+  const printed = await readOutput(["wrk", ...args], { env })
   const line = printed.split("\n").find((text) => text.startsWith("RESULT "))
   if (line === undefined) throw new Error(`wrk printed no result:\n${printed}`)
   const result = JSON.parse(line.slice("RESULT ".length)) as LoadResult

@@ -65,11 +65,9 @@ export const endAll = async (): Promise<void> => {
 /** Runs a command and returns its standard output. Fails unless it exits with status 0. */
 export const readOutput = async (
   command: Command,
-  options: SpawnOptions = {},
-  onStart?: (child: ChildProcess) => void
+  options: SpawnOptions = {}
 ): Promise<string> => {
   const child = spawnChild(command, { ...options, stdio: ["ignore", "pipe", "pipe"] })
-  onStart?.(child)
   let stdout = ""
   let stderr = ""
   child.stdout?.setEncoding("utf8").on("data", (text: string) => stdout += text)

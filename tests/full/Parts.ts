@@ -17,6 +17,8 @@ export interface Part {
 const chaosCommands = system(process.execPath, join(import.meta.dirname, "..", "chaos", "main.ts"), "--list").trim()
   .split("\n")
 
+const lastRelease = [...releases.keys()].at(-1)!
+
 /** Its long form needs the machine for itself. */
 const misuse = "admission/Misuse.long.test.ts"
 
@@ -41,6 +43,7 @@ export const parts: ReadonlyArray<Part> = [
     script: ["chaos", "service", "--only", name]
   })),
   { name: "soak", script: ["chaos", "service", "--minutes", "60", "--container", "512"] },
+  { name: "meter", script: ["bench", "meter", "--against", lastRelease, "--again"] },
   { name: "judges", script: ["judges"] },
   { name: "runtimes", script: ["runtimes"] },
   { name: "toolchains", script: ["toolchains"] },

@@ -23,6 +23,7 @@ export interface Options {
   readonly packed: string | undefined
   readonly of: string | undefined
   readonly top: number | undefined
+  readonly thread: boolean
   readonly again: boolean
   readonly from: string | undefined
   readonly help: boolean
@@ -42,13 +43,15 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
   --seconds N      duration of each measurement
   --warm-up N      least seconds of the same load before a contender's first measurement (1 before later ones)
   --only LIST      measure only these contenders; ordinary: some of distkv, protocol, release, redis
-                   redis: some of three, one, release, redis; failover: some of distkv, etcd
+                   redis: some of three, one, release, run, release-run, redis, which start in the given order;
+                   failover: some of distkv, etcd
   --rows LIST      client: some of writes, reads, locks, transfers, watches; workflows: of workflows, queue, backlog;
                    etcd: some of put, txn, get, fan-out, resume, pages, lists; footprint: of start, idle, calls;
                    ordinary: some of sets, gets, jobs, idle, backlog, hits, inexact
                    jobs: some of backlog, single, trickle, counter, counters, cache, long
                    redis: some of get, get-follower, set, set-follower, get-beside-set, chain, chains-48, sets-64,
-                   gets-64, sets-piped, gets-piped, job, backlog, messages, large
+                   gets-64, sets-piped, gets-piped, idle, job, backlog, messages, timers, kv.get, kv.set, kv.queue,
+                   kv.timers, large
                    failover: some of killed, frozen
                    meter: some of get, get-follower, set, gets-64, sets-64, get-50k, set-50k, job, kv.get, kv.set,
                    kv.sets-64, kv.get-50k, kv.set-50k, kv.queue, client.get, client.set, http.get, http.set, idle
@@ -58,8 +61,9 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
                    bench/results/quick with --quick)
   --install        first install wrk, etcd, Go, Redis and valgrind (needs Debian and root); an etcd earlier on the PATH is still preferred
   --against COMMIT the commit, released version or packed .tgz file to compare with; ordinary (default 0.4.0),
-                   redis (default: the last release), and meter, which also takes a .json file that it has saved
+                   redis (default 0.6.0), and meter, which also takes a .json file that it has saved
   --packed FILE    ordinary, redis, meter: a packed distkv to measure, instead of this checkout
+  --no-thread      redis: embedded nodes run on their service's main thread
   --of COMMIT      meter: what to count instead of this checkout, in the same forms as --against
   --top N          meter: list N files, functions, kinds of machine code and native functions for each row
   --again          meter: also count code that was counted before
@@ -86,6 +90,7 @@ const config = {
   packed: { type: "string" },
   of: { type: "string" },
   top: { type: "string" },
+  "no-thread": { type: "boolean", default: false },
   again: { type: "boolean", default: false },
   from: { type: "string" },
   help: { type: "boolean", default: false }
@@ -138,6 +143,7 @@ export const parseOptions = (args: ReadonlyArray<string>): Options => {
     packed: values.packed,
     of: values.of,
     top: number("top"),
+    thread: !values["no-thread"],
     again: values.again,
     from: values.from,
     help: values.help,

@@ -45,6 +45,8 @@ export interface Backend {
   readonly commands?: Pick<InstanceType<Redis>, "get" | "hget" | "hset" | "incr">
   /** Only with a node: whether it leads, and executes Redis' commands. */
   readonly isOwner?: () => Promise<boolean>
+  /** Only with a node that is used through Redis' protocol: the store's own calls. */
+  readonly own?: Backend
   /** The number of committed log entries; 0 for Redis. */
   readonly countEntries: () => Promise<number>
 }
@@ -60,7 +62,7 @@ const openNode = async (options: Promises.NodeOptions, project: string | undefin
   const { open }: typeof Promises = load?.("distkv/promises") ?? await import("@distkv/promises")
   const { keyvStore, rateLimitStore }: typeof Adapters = load?.("distkv/adapters") ??
     await import("@distkv/promises/adapters")
-  const kv = await open(load === null ? options : { ...options, thread: true })
+  const kv = await open(options)
   const queue = kv.queue(name)
   const makeLimiter: Backend["makeLimiter"] = (exact) => {
     try {
@@ -147,6 +149,7 @@ export const openBackend = async (place: Place): Promise<Backend> => {
   if (!("node" in place)) return connectRedis(place.redisPort, place.project)
   const { node, project, redisPort: port } = place
   if (port === undefined) return await openNode(node, project)
-  const { countEntries, countVoters, isOwner } = await openNode({ ...node, redis: { port } }, project)
-  return { ...connectRedis(port, project!), countEntries, countVoters: countVoters!, isOwner: isOwner! }
+  const own = await openNode({ ...node, redis: { port } }, project)
+  const { countEntries, countVoters, isOwner } = own
+  return { ...connectRedis(port, project!), countEntries, countVoters: countVoters!, isOwner: isOwner!, own }
 }

@@ -57,13 +57,14 @@ export const startReplicas = (
 }
 
 /**
- * With a `project`, they run the package that it has installed, with the node on a thread. With `redisPorts`, there is
- * a replica for each of these, and it uses Redis' protocol.
+ * With a `project`, they run the package that it has installed, by default with the node on a thread. With
+ * `redisPorts`, there is a replica for each of these, and it uses Redis' protocol.
  */
 export const startEmbedded = async (
   folder: string,
   project?: string,
-  redisPorts?: ReadonlyArray<number>
+  redisPorts?: ReadonlyArray<number>,
+  thread: boolean = project !== undefined
 ): Promise<Replicas> => {
   const host = "127.0.0.1"
   const ports = [await drawPort(), await drawPort(), await drawPort()].slice(0, redisPorts?.length)
@@ -72,7 +73,7 @@ export const startEmbedded = async (
   return startReplicas(ports.map((port, i) => ({
     project,
     ...redisPorts && { redisPort: redisPorts[i]! },
-    node: { ...common, dataDir: join(folder, `${port}`), raft: { host, port } }
+    node: { ...common, thread, dataDir: join(folder, `${port}`), raft: { host, port } }
   })))
 }
 

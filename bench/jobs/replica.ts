@@ -4,7 +4,8 @@ import { setImmediate, setTimeout } from "node:timers/promises"
 import { histogram, record } from "../load/Percentiles.ts"
 import { type Backend, type Closable, openBackend, type Place } from "./Backends.ts"
 
-const opening = openBackend(JSON.parse(process.env["BENCH_PLACE"] ?? "null") as Place)
+const usual = openBackend(JSON.parse(process.env["BENCH_PLACE"] ?? "null") as Place)
+let opening = usual
 const callers = 32
 const cacheKeys = Array.from({ length: 100 }, (_, i) => `page-${i}`)
 const value = "x".repeat(256)
@@ -13,6 +14,7 @@ const workers: Array<Closable> = []
 let subscription: Promise<unknown> | undefined
 let handled = 0
 let isCounting = false
+let timer: NodeJS.Timeout | undefined
 let counting: Promise<void> | undefined
 
 /** Returns the number of calls. Local reads never wait, so callers let the node have its turns. */
@@ -44,11 +46,13 @@ const spread = async (calls: number, ms: number, call: () => Promise<unknown>): 
   return calls
 }
 
-/** A step that spreads and times calls, each for one of so many keys. `prepare` runs once. */
+/** A step that spreads and times calls, each for one of so many keys. `prepare` runs once for each backend. */
 const spreadOverKeys = (keys: number, prepare: (backend: Backend) => (key: string) => Promise<unknown>) => {
-  let prepared: ReturnType<typeof prepare> | undefined
+  const prepared = new Map<Backend, ReturnType<typeof prepare>>()
   return async (calls: number, ms: number): Promise<number> => {
-    const call = prepared ??= prepare(await opening)
+    const backend = await opening
+    const call = prepared.get(backend) ?? prepare(backend)
+    prepared.set(backend, call)
     return await spread(calls, ms, async () => {
       const began = now()
       await call(`page-${Math.floor(Math.random() * keys)}`)
@@ -69,7 +73,26 @@ const makeChain = ({ commands }: Backend) => async (key: string): Promise<void> 
 const spreadChains = spreadOverKeys(cacheKeys.length, makeChain)
 
 const steps = {
-  isOwner: async () => Number(await (await opening).isOwner?.() ?? process.argv[2] === "0"),
+  isOwner: async () => Number(await (await opening).isOwner!()),
+  /** Later steps use the store's own calls instead of Redis' protocol, until the same step is asked with 0. */
+  useOwnCalls: async (isOn: number) => {
+    opening = isOn === 1 ? usual.then(({ own }) => own!) : usual
+    return isOn
+  },
+  /** Records as latencies how late a timer with this period fires, until the same step is asked with 0. */
+  watchTimer: async (periodMs: number) => {
+    // The timer gets one more turn, or one that has been starved all along would record nothing.
+    await setTimeout(10)
+    clearInterval(timer)
+    let last = now()
+    const tick = (): void => {
+      record(latencies, now() - last - periodMs)
+      last = now()
+    }
+    if (periodMs > 0) timer = setInterval(tick, periodMs)
+    return periodMs
+  },
+  repeatSets: (total: number) => opening.then(({ keys }) => repeat(total, (i) => keys.set(`page-${i % 1000}`, value))),
   fillUsers: () =>
     opening.then(({ commands }) =>
       repeat(cacheKeys.length, (i) => commands!.hset(`user-${cacheKeys[i]}`, "role", "admin"))

@@ -1,5 +1,5 @@
-/** Three processes of `distkv start --redis`, and Redis' own tools as their clients. */
-import { drawPort, launchNode, maximum, readOutput, type RunningNode, until } from "@distkv/harness"
+/** Three processes of `distkv start --redis` or `distkv run`, and Redis' own tools as their clients. */
+import { drawPort, launchNode, maximum, type NodeOptions, readOutput, type RunningNode, until } from "@distkv/harness"
 import { randomUUID } from "node:crypto"
 import { mkdirSync, readFileSync } from "node:fs"
 import { join } from "node:path"
@@ -14,6 +14,7 @@ export interface Node extends RunningNode {
 interface Status {
   readonly nodeId: string
   readonly role: string
+  readonly members: ReadonlyArray<{ readonly standing: string }>
   readonly redis: { readonly owner: string | null; readonly keys: number; readonly usedMemory: number }
 }
 
@@ -37,7 +38,10 @@ export const findNode = (nodes: ReadonlyArray<Node>, test: (status: Status) => b
 export const findOwner = (nodes: ReadonlyArray<Node>): Promise<Node> =>
   findNode(nodes, ({ nodeId, redis, role }) => role === "leader" && redis.owner === nodeId)
 
-export const startNodes = async (folder: string): Promise<ReadonlyArray<Node>> => {
+export const startNodes = async (
+  folder: string,
+  how: Pick<NodeOptions, "program" | "runs"> = {}
+): Promise<ReadonlyArray<Node>> => {
   mkdirSync(folder, { recursive: true })
   const peers = [await drawPort(), await drawPort(), await drawPort()].map((port) => `${host}:${port}`)
   const env = { DISTKV_SECRET: randomUUID(), DISTKV_PEERS: peers.join(), DISTKV_REDIS_MAX_MEMORY: "1GiB" }
@@ -48,7 +52,7 @@ export const startNodes = async (folder: string): Promise<ReadonlyArray<Node>> =
     const NODE_OPTIONS = `--report-on-signal --report-exclude-network --report-exclude-env --report-filename=${
       JSON.stringify(reportFile)
     }`
-    const options = { dataDir: join(folder, `n${i}`), flags, env: { ...env, NODE_OPTIONS }, ipc: false }
+    const options = { ...how, dataDir: join(folder, `n${i}`), flags, env: { ...env, NODE_OPTIONS }, ipc: false }
     return { ...await launchNode(options, longLimitMs), port, reportFile }
   }))
   await until("an answer", longLimitMs, () => callRedis(nodes[0]!.port, "PING"))

@@ -1,10 +1,9 @@
-/** Redis' protocol inside a service, on one node and on three, beside the last release and a Redis that syncs. */
-import { drawPort, end, needTool } from "@distkv/harness"
+/** Redis' protocol inside a service and under `distkv run`, beside a release and a Redis that syncs. */
+import { end, needTool } from "@distkv/harness"
 import { encryption } from "@distkv/transport-ssh"
-import { resolve } from "node:path"
-import { install, ioredis, packOwn, packRelease } from "../footprint/Installs.ts"
+import { ioredis } from "../footprint/Installs.ts"
 import { hasRedis, readRedisVersion } from "../footprint/Redis.ts"
-import { bullmq, startDurableRedis, startEmbedded, startReplicas } from "../jobs/Replicas.ts"
+import { bullmq } from "../jobs/Replicas.ts"
 import { type Options, select } from "../Options.ts"
 import {
   findRatio,
@@ -13,9 +12,10 @@ import {
   redisRows,
   type RedisSide,
   redisSides,
+  releasedSides,
   type Turn
 } from "../redis/Figures.ts"
-import { redisLoads, type Side, warmUps } from "../redis/Loads.ts"
+import { redisLoads, warmUps } from "../redis/Loads.ts"
 import {
   callRedis,
   findNode,
@@ -26,46 +26,22 @@ import {
   runBenchmark,
   startNodes
 } from "../redis/Nodes.ts"
+import { makeStarts, type Side } from "../redis/Sides.ts"
 import { reporter, type Table } from "../report/Report.ts"
 import { median, whole } from "../report/Summary.ts"
 import { compareWithTargets } from "../report/Targets.ts"
 import { makePlan, type Plan, type Testbed, withTestbed } from "../Rounds.ts"
 import type { Section } from "../Section.ts"
 
-const lastRelease = "0.5.0"
+/** The version of which the targets are shares. */
+const release = "0.6.0"
 
-const startInstalled = async (project: string, file: string, count: number): Promise<Side> => {
-  await install(project, resolve(file), bullmq, ioredis)
-  const ports = [await drawPort(), await drawPort(), await drawPort()].slice(0, count)
-  return { replicas: await startEmbedded(project, project, ports), ports }
-}
-
-const makeStarts = (
-  { against = lastRelease, packed }: Options
-): Record<RedisSide, (folder: string) => Promise<Side>> => {
-  const findOwn = async (folder: string): Promise<string> => packed ??= (await packOwn(`${folder}-packed`)).distkv
-  return {
-    three: async (folder) => startInstalled(folder, await findOwn(folder), 3),
-    one: async (folder) => startInstalled(folder, await findOwn(folder), 1),
-    release: async (folder) =>
-      startInstalled(
-        folder,
-        against.endsWith(".tgz") ? against : (await packRelease(`${folder}-packed`, against)).distkv,
-        3
-      ),
-    redis: async (project) => {
-      await install(project, bullmq, ioredis)
-      const server = await startDurableRedis(project)
-      const ports = [server.port, server.port, server.port]
-      return { replicas: startReplicas(ports.map((redisPort) => ({ redisPort, project })), [server]), ports }
-    }
-  }
-}
+const canPlay = (row: RedisRow, { isEmbedded, ports }: Side): boolean =>
+  (ports.length > 1 || !/follower|beside/.test(row)) && (isEmbedded || !row.startsWith("kv."))
 
 const play = async (row: RedisRow, sides: ReadonlyMap<RedisSide, Side>, plan: Plan): Promise<Measured["turns"]> => {
-  const hasFollower = ({ ports }: Side): boolean => ports.length > 1 || !/follower|beside/.test(row)
   const players = [...sides].flatMap(([name, side]) =>
-    hasFollower(side) ? [{ name, side, turns: [] as Array<Turn> }] : []
+    canPlay(row, side) ? [{ name, side, turns: [] as Array<Turn> }] : []
   )
   if (plan.warmUp > 0) {
     for (const { side } of players) await (warmUps[row] ?? redisLoads[row])(side, Math.ceil(plan.warmUp / 2))
@@ -106,16 +82,15 @@ const measureLarge = async (
 
 const makeTable = (raw: Measured): Table => ({
   title: redis.title,
-  heads: ["load", "side", "CPU, µs", "times Redis", "times the release", "a second", "p50, ms", "p99, ms"],
+  heads: ["load", "side", "CPU, µs", "times Redis", "times the release", "a second", "p50, ms", "p99, ms", "most, ms"],
   rows: (Object.keys(raw.turns) as Array<RedisRow>).flatMap((row) =>
     (Object.entries(raw.turns[row]!) as Array<[RedisSide, Array<Turn>]>).map(([side, turns], i) => {
       const middle = (figure: keyof Turn): number => median(turns.map((turn) => turn[figure] ?? NaN))
-      const ratios = (["redis", "release"] as const).map((rival) => {
-        const isComparable = side !== rival && side !== "redis" && (side !== "one" || rival === "redis")
-        const ratio = isComparable ? findRatio(row, "micros", side, rival)(raw) : undefined
+      const ratios = (["redis", releasedSides[side]] as const).map((rival) => {
+        const ratio = rival === undefined || rival === side ? undefined : findRatio(row, "micros", side, rival)(raw)
         return ratio === undefined ? "" : `${ratio.value.toFixed(2)} (${ratio.detail})`
       })
-      const latencies = (["p50", "p99"] as const).map((name) => name in turns[0]! ? middle(name).toFixed(2) : "")
+      const latencies = (["p50", "p99", "max"] as const).map((name) => name in turns[0]! ? middle(name).toFixed(2) : "")
       return [
         i === 0 ? redisRows[row] : "",
         side,
@@ -131,21 +106,25 @@ const makeTable = (raw: Measured): Table => ({
 const measure = async (testbed: Testbed, options: Options): Promise<void> => {
   const chosen = select("--rows", [...Object.keys(redisRows) as Array<RedisRow>, "large" as const], options.rows)
   const rows = chosen.filter((row) => row !== "large")
-  const names = select("--only", redisSides, options.only)
+  const { against = release, packed, thread } = options
+  const order: ReadonlyArray<string> = options.only ?? redisSides
+  const names = select("--only", redisSides, order).toSorted((a, b) => order.indexOf(a) - order.indexOf(b))
   if (!hasRedis()) return console.error("Redis is missing, and its section is skipped: apt-get install redis-server")
   needTool("redis-benchmark", "apt-get install redis-tools")
-  const plan = makePlan(options, { rounds: 3, seconds: 1 })
+  const plan = makePlan(options, { rounds: 4, seconds: 1 })
   const { print, save } = reporter("redis", redis.title, options)
   const notes = [
-    `three, one: so many processes with ${bullmq} and ${ioredis}, each with the installed package's node on a thread`,
-    `release: three with ${(options.against ?? lastRelease).split("/").at(-1)}`,
+    `three, one: so many processes with ${bullmq} and ${ioredis}, each with the installed package's node`,
+    `those nodes run on ${thread ? "a thread of their own" : "the main thread"}`,
+    "run: three without a node, each with its own distkv run",
+    `release, release-run: like three and run, with ${against.split("/").at(-1)}`,
     `redis: three without a node, and Redis ${readRedisVersion()} with appendfsync always`,
     "processor time includes those clients and a writer beside them, but not redis-benchmark, which calls the owner"
   ]
   const raw: Measured = { turns: {} }
   const conclude = () =>
     save({ notes, tables: [makeTable(raw), compareWithTargets("redis", encryption, raw)], charts: [], raw })
-  const [sides, starts] = [new Map<RedisSide, Side>(), makeStarts(options)]
+  const [sides, starts] = [new Map<RedisSide, Side>(), makeStarts(packed, against, thread)]
   try {
     for (const name of rows.length > 0 ? names : []) {
       const side = await starts[name](testbed.makePath(`redis-${name}`))
@@ -175,6 +154,6 @@ const measure = async (testbed: Testbed, options: Options): Promise<void> => {
 export const redis: Section = {
   name: "redis",
   title: "Redis' protocol",
-  about: `lone commands, BullMQ and redis-benchmark beside Redis and ${lastRelease}, and a million keys`,
+  about: `lone commands, BullMQ and redis-benchmark beside Redis and ${release}, and a million keys`,
   run: (options) => withTestbed(options, (testbed) => measure(testbed, options))
 }

@@ -84,6 +84,8 @@ export interface NodeOptions extends StartOptions {
   readonly flags: ReadonlyArray<string>
   /** The command that stands for `distkv`. Default: this checkout's program. */
   readonly program?: Command | undefined
+  /** With this command, the node is started by `distkv run`. */
+  readonly runs?: Command | undefined
 }
 
 export interface SpawnedNode {
@@ -97,7 +99,9 @@ export const logFileFor = (dataDir: string): string => `${dataDir}.log`
 export const spawnNode = (options: NodeOptions): SpawnedNode => {
   const { dataDir, flags, program = [process.execPath, programFile] } = options
   const readyFile = `${dataDir}.ready.json`
-  const child = start([...program, ...prepareStart(dataDir, readyFile, flags)], logFileFor(dataDir), options)
+  const startArgs = prepareStart(dataDir, readyFile, flags)
+  const args = options.runs === undefined ? startArgs : ["run", ...startArgs.slice(1), "--", ...options.runs]
+  const child = start([...program, ...args], logFileFor(dataDir), options)
   const node: StartingNode = {
     name: dataDir,
     readyFile,

@@ -126,7 +126,7 @@ const withoutPaths = (args: ReadonlyArray<string>): ReadonlyArray<string> =>
 const addVersion = (chart: Chart, etcd: string): Chart => ({ ...chart, title: `${chart.title} (etcd ${etcd})` })
 
 /** Saves and prints the results of a section. */
-export const reporter = (section: string, title: string, options: Options) => {
+export const reporter = (section: string, title: string, options: Options, runs = defaultRuns) => {
   const began = performance.now()
   const load = loadavg()[0] ?? 0
   const folder = options.quick ? join(resultsFolder, "quick") : resultsFolder
@@ -145,7 +145,7 @@ export const reporter = (section: string, title: string, options: Options) => {
         command: ["npm run bench --", section, ...withoutPaths(options.args)].join(" "),
         commit: readCommit(),
         encryption,
-        runs: defaultRuns,
+        runs,
         etcd,
         machine: describeMachine(options.dir, load),
         ...findings,

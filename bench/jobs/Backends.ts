@@ -45,6 +45,8 @@ export interface Backend {
   readonly commands?: Pick<InstanceType<Redis>, "get" | "hget" | "hset" | "incr">
   /** Only with a node: whether it leads, and executes Redis' commands. */
   readonly isOwner?: () => Promise<boolean>
+  /** Only with a node that is used through Redis' protocol: the store's own calls. */
+  readonly own?: Backend
   /** The number of committed log entries; 0 for Redis. */
   readonly countEntries: () => Promise<number>
 }
@@ -60,7 +62,7 @@ const openNode = async (options: Promises.NodeOptions, project: string | undefin
   const { open }: typeof Promises = load?.("distkv/promises") ?? await import("@distkv/promises")
   const { keyvStore, rateLimitStore }: typeof Adapters = load?.("distkv/adapters") ??
     await import("@distkv/promises/adapters")
-  const kv = await open(load === null ? options : { ...options, thread: true })
+  const kv = await open(options)
   const queue = kv.queue(name)
   const makeLimiter: Backend["makeLimiter"] = (exact) => {
     try {
@@ -92,7 +94,7 @@ const openNode = async (options: Promises.NodeOptions, project: string | undefin
 }
 
 /** The parts that are used of two packages, which only this benchmark installs. */
-interface BullMq {
+export interface BullMq {
   readonly Queue: new(name: string, options: object) => {
     readonly add: (name: string, data: object) => Promise<unknown>
     readonly upsertJobScheduler: (name: string, options: object) => Promise<unknown>
@@ -100,8 +102,9 @@ interface BullMq {
   }
   readonly Worker: new(name: string, handler: Handler, options: object) => Closable
 }
-type Redis = new(options: object) => Backend["cache"] & Pick<Backend, "increment"> & {
+export type Redis = new(options: object) => Backend["cache"] & Pick<Backend, "increment"> & {
   readonly on: (event: string, listener: () => void) => InstanceType<Redis>
+  readonly quit: () => Promise<unknown>
   readonly incr: (key: string) => Promise<unknown>
   readonly hget: (key: string, field: string) => Promise<unknown>
   readonly hset: (key: string, field: string, value: string) => Promise<unknown>
@@ -146,6 +149,7 @@ export const openBackend = async (place: Place): Promise<Backend> => {
   if (!("node" in place)) return connectRedis(place.redisPort, place.project)
   const { node, project, redisPort: port } = place
   if (port === undefined) return await openNode(node, project)
-  const { countEntries, countVoters, isOwner } = await openNode({ ...node, redis: { port } }, project)
-  return { ...connectRedis(port, project!), countEntries, countVoters: countVoters!, isOwner: isOwner! }
+  const own = await openNode({ ...node, redis: { port } }, project)
+  const { countEntries, countVoters, isOwner } = own
+  return { ...connectRedis(port, project!), countEntries, countVoters: countVoters!, isOwner: isOwner!, own }
 }

@@ -1,12 +1,12 @@
-import { Collection, DistKv, DistKvLayer } from "distkv"
-import { Effect, Schema } from "effect"
+import { awaitReady, DistKv, DistKvLayer } from "distkv"
+import { LmdbStorage } from "distkv/lmdb"
+import { SshTransport } from "distkv/ssh"
+import { Effect, Layer } from "effect"
 
+const Store = DistKvLayer.config.pipe(Layer.provide([SshTransport.config, LmdbStorage.config]))
 const program = Effect.gen(function*() {
   const kv = yield* DistKv
-  const config = yield* Collection.make("config/", Schema.Struct({ perMinute: Schema.Int }))
-  yield* config.set("limits", { perMinute: 60 })
-  const limits = yield* config.live("limits")
-  yield* kv.withLock("invoices")(Effect.log("one at a time"))
-  yield* kv.whileLeader("scheduler")(Effect.flatMap(limits.get, Effect.log))
+  yield* awaitReady()
+  yield* Effect.log(yield* kv.set("greeting", "hello"))
 })
-await Effect.runPromise(program.pipe(Effect.scoped, Effect.provide(DistKvLayer.memory)))
+await Effect.runPromise(Effect.provide(program, Store))

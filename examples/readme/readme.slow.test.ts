@@ -10,8 +10,18 @@ import { freePort, waitFor } from "../workflow/Processes.ts"
 
 const read = (file: string): string => fs.readFileSync(path.join(import.meta.dirname, file), "utf8")
 
-const [app = "", withEffect = "", replicas = ""] = [...read("../../README.md").matchAll(/^```ts\n(.*?)^```/gms)]
-  .map(([, code]) => code)
+const readme = read("../../README.md")
+
+const [withEffect = "", app = "", replicas = "", exploration = "", story = ""] = Array.from(
+  readme.matchAll(/^```(?:ts|text)\n(.*?)^```/gms),
+  ([, code]) => code
+)
+
+/** Node's arguments for the README's line that runs this command of `distkv`. */
+const findCommand = (name: string): ReadonlyArray<string> => [
+  path.join(import.meta.dirname, "../../packages/server/bin/distkv.mjs"),
+  ...new RegExp(`^npx distkv (${name} [^#\\n]*)`, "m").exec(readme)![1]!.trim().split(" ")
+]
 
 /** From the sources, a thread doubles the cost of a start. So only the first test keeps it. */
 const dropThread = (code: string): string => code.replace(", thread: true", "")
@@ -28,10 +38,14 @@ const makeProject = (code: string) =>
     (folder) => Effect.sync(() => fs.rmSync(folder, { recursive: true, force: true }))
   )
 
-const start = Effect.fnUntraced(function*(cwd: string, variables: Readonly<Record<string, string>> = {}) {
+const start = Effect.fnUntraced(function*(
+  cwd: string,
+  variables: Readonly<Record<string, string>> = {},
+  args: ReadonlyArray<string> = ["app.ts"]
+) {
   const PORT = yield* freePort
   const env = { ...variables, PORT }
-  const child = spawn(process.execPath, ["app.ts"], { cwd, env, stdio: ["ignore", "pipe", "inherit"] })
+  const child = spawn(process.execPath, args, { cwd, env, stdio: ["ignore", "pipe", "inherit"] })
   const closed = once(child, "close")
   const ended = Effect.promise(() => closed)
   yield* Effect.addFinalizer(() => Effect.andThen(Effect.sync(() => child.kill("SIGKILL")), ended))
@@ -50,7 +64,7 @@ const start = Effect.fnUntraced(function*(cwd: string, variables: Readonly<Recor
 })
 
 it("the README shows the files of this folder", () => {
-  assert.deepStrictEqual([app, withEffect], [read("app.ts"), read("effect.ts")])
+  assert.deepStrictEqual([app, withEffect, exploration], ["app.ts", "effect.ts", "explore.ts"].map(read))
 })
 
 it.live("the Express program reads its key, runs its job and its schedule, and takes the lock", () =>
@@ -96,9 +110,38 @@ it.live("as three replicas, they share the lock, the queue and the schedule", ()
     assert.deepStrictEqual(reports, [...new Set(reports)])
   }))
 
-it.live("the Effect program runs both bodies, and ends", () =>
+it.live("the Effect program creates its key, and finds it on disk at the next start", () =>
   Effect.gen(function*() {
-    const { ended, output } = yield* start(yield* makeProject(withEffect))
-    assert.deepStrictEqual(yield* ended, [0, null])
-    assert.match(output(), /one at a time[^]*perMinute: 60/)
+    const folder = yield* makeProject(withEffect)
+    const variables = { DISTKV_BOOTSTRAP_IF_NEW: "true", DISTKV_RAFT: `127.0.0.1:${yield* freePort}` }
+    for (const isNew of [true, false]) {
+      const { ended, output } = yield* start(folder, variables)
+      assert.deepStrictEqual(yield* ended, [0, null])
+      assert.include(output(), `created: ${isNew}`)
+    }
+  }))
+
+it.live("the server stores what one command sets, and the next one gets", () =>
+  Effect.gen(function*() {
+    const folder = yield* makeProject("")
+    const addresses = { DISTKV_HTTP: `127.0.0.1:${yield* freePort}`, DISTKV_RAFT: `127.0.0.1:${yield* freePort}` }
+    const client = { DISTKV_ENDPOINT: `http://${addresses.DISTKV_HTTP}` }
+    const server = yield* start(folder, addresses, findCommand("start"))
+    yield* waitFor(Effect.sync(server.output), (text) => text.includes(client.DISTKV_ENDPOINT))
+    const set = yield* start(folder, client, findCommand("set"))
+    assert.deepStrictEqual(yield* set.ended, [0, null])
+    const get = yield* start(folder, client, findCommand("get"))
+    assert.deepStrictEqual([yield* get.ended, get.output().trim()], [[0, null], "hello"])
+  }))
+
+it.live("the exploration fails with the story that the README quotes", () =>
+  Effect.gen(function*() {
+    const printing = exploration.replace("{ seed: 1 })", "{ seed: 1, reportDir: false }).catch(console.log)")
+    const { ended, output } = yield* start(yield* makeProject(printing))
+    yield* ended
+    // The times and the node may change with the store's scheduling.
+    const listEvents = (text: string): Array<string> => text.match(/(?<= s {2}n\d {2}).*/g) ?? []
+    assert.isNotEmpty(listEvents(story))
+    assert.includeMembers(listEvents(output()), listEvents(story), output())
+    assert.match(output(), /shrunk from \d+ steps to 2\./)
   }))

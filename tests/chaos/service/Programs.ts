@@ -34,7 +34,8 @@ export const makeMailer = (isLong: boolean): string => {
 /** The README's program for three replicas. Its handler performs the timed job that the mail's address names. */
 export const makeReadmeProgram = (concurrency?: number): string => {
   const blocks = [...read("README.md").matchAll(/^```ts\n(.*?)^```/gms)].map(([, code]) => code!)
-  const source = edit(blocks[0]!, /^const kv = await open.*\n/m, blocks.find((code) => code.includes("PEERS"))!)
+  const app = read("examples/readme/app.ts")
+  const source = edit(app, /^const kv = await open.*\n/m, blocks.find((code) => code.includes("PEERS"))!)
   const options = concurrency === undefined ? "" : `, { concurrency: ${concurrency} }`
   return importPerform + edit(source, 'console.log("mail to", data.to)', `perform(data.to.split("@")[0])${options}`)
 }

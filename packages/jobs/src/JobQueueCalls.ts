@@ -85,7 +85,7 @@ export interface JobWorker {
 
 export interface ProducerCalls<In> extends ManagementCalls {
   readonly name: string
-  /** Succeeds when a majority of the cluster has the job. */
+  /** Succeeds when a majority of the voters has the job. */
   readonly add: (data: In, options?: JobOptions) => Effect.Effect<AddedJob, ServiceError>
   /** No replica starts a job until `resume`. Running jobs go on, and new ones can be added. */
   readonly pause: Effect.Effect<void, ServiceError>

@@ -49,7 +49,7 @@ export interface DistKv extends AsyncDisposable {
   /** Reads up to 128 keys at one revision. */
   readonly getMany: (keys: ReadonlyArray<string>, options?: Keys.ReadOptions) => Promise<Keys.ManyResult>
   /**
-   * Sets a key. When it resolves, a majority of the cluster has the value on disk.
+   * Sets a key. When it resolves, a majority of the voters has the value on disk.
    *
    * @example
    * ```ts

@@ -94,7 +94,7 @@ export interface Worker extends AsyncDisposable {
 /** A durable queue of jobs, which are added as `In` and handled as `A`. Each is delivered at least once. */
 export interface Queue<A, In = A> extends JobManagement {
   readonly name: string
-  /** Resolves when a majority of the cluster has the job. */
+  /** Resolves when a majority of the voters has the job. */
   readonly add: (
     data: In,
     options?: JobOptions & Abortable

@@ -43,7 +43,7 @@ const requestMs = 10_000
 /** A start waits no longer for the bucket's first answer. */
 const probeMs = 2000
 
-const withoutTakeover = "ephemeral and backup are set without takeoverAfter, so after a crash of most replicas, new " +
+const withoutTakeover = "ephemeral and backup are set without takeoverAfter, so after a crash of most voters, new " +
   'ones wait for an operator. Set takeoverAfter to "30s" to let them start by themselves, or to "never" to keep this'
 
 /** A chain for long work, and for commands. */

@@ -24,5 +24,7 @@ createServer(({ url }, response) => {
 }).listen(Number(PORT), "127.0.0.1")
 
 if (HANGS === "connected") connect()
-process.on("SIGTERM", () => HANGS ?? write().then(() => process.exit()))
+process.on("SIGTERM", () => {
+  if (HANGS === undefined) void write().then(() => process.exit())
+})
 process.on("SIGUSR2", () => process.exit())

@@ -12,11 +12,11 @@ if [ ! -f "$lib/node" ]; then
   exit 126
 fi
 
-if ! DISTKV_SHELL_CHANGES=$(NODE_OPTIONS='' "$lib/node" "$lib/probe.mjs" </dev/null); then
+if ! _DISTKV_SHELL_CHANGES=$(NODE_OPTIONS='' "$lib/node" "$lib/probe.mjs" </dev/null); then
   echo "distkv: this folder cannot run here. It needs @REQUIREMENTS@." >&2
   echo "distkv: use an image that has those, or install Node and distkv's npm package, as you must on Alpine." >&2
   exit 126
 fi
 
-export DISTKV_SHELL_CHANGES
+export _DISTKV_SHELL_CHANGES
 exec "$lib/node" --disable-sigusr1 "$lib/start.mjs" "$@"

@@ -13,9 +13,9 @@ import type { Channels } from "../forwarding/Channels.ts"
 
 /**
  * After its stop signal, a replica is `draining` while it has clients, and otherwise `unconnected`: its service may
- * connect for each request. A command that outlives its signal by a minute is `overdue`. It may still be stopping, or
- * the signal meant something else to it, as SIGQUIT does to Java. Versions up to 0.6.0 know only the first two phases,
- * and announce 0 without clients.
+ * connect for each request. A command that outlives SIGTERM or SIGINT by a minute is `overdue`. One that outlives
+ * another signal is serving again, since SIGQUIT only asks Java for a thread dump. Versions up to 0.6.0 know only the
+ * first two phases, and announce 0 without clients.
  */
 const Phase = { serving: 1, draining: 2, unconnected: 3, closing: 4, overdue: 5 } as const
 
@@ -29,6 +29,8 @@ export interface StopOptions {
   readonly isEphemeral: boolean
   /** True under `distkv run`, whose command may take any time to stop. */
   readonly runsCommand: boolean
+  /** True once that command has got SIGTERM or SIGINT. */
+  readonly isStopCertain: () => boolean
 }
 
 /** The default limits, in milliseconds. */
@@ -61,7 +63,7 @@ export class DrainingPeers {
   announce(clients: number): void {
     const expectsClose = this.#options.expectsClose()
     if (expectsClose && !this.#expectedClose) this.#signalledAt = this.#now()
-    if (!expectsClose && !this.#options.runsCommand) this.#signalledAt = null
+    if (!expectsClose && !this.#options.isStopCertain()) this.#signalledAt = null
     this.#expectedClose = expectsClose
     const stopping = !expectsClose ? Phase.overdue : clients > 0 ? Phase.draining : Phase.unconnected
     this.#channels.announce(this.#isClosing ? Phase.closing : this.#signalledAt === null ? Phase.serving : stopping)

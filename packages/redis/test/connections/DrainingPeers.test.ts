@@ -77,6 +77,14 @@ it.for([1, 2])("after all commands have outlived a signal, %i voters that close 
   assert.deepStrictEqual(cluster.ask(cluster.connect("n3"), "INCR a"), [1])
 })
 
+it("they do not stay for a command that has outlived a signal such as SIGQUIT (I232)", () => {
+  const { cluster, last, measureClose, sim } = closeTwo({ stop: { runsCommand: true, isStopCertain: () => false } })
+  cluster.signalled.add(last)
+  sim.run(2000)
+  cluster.signalled.delete(last)
+  assert.isBelow(measureClose(), 10_000)
+})
+
 it("ephemeral voters close before Docker's kill, if a command hangs without a connection (I232)", () => {
   const { client, cluster, last, measureClose } = closeTwo({ stop: { runsCommand: true, isEphemeral: true } })
   cluster.ask(client, "QUIT")

@@ -217,6 +217,7 @@ export class RedisCluster {
         timeoutMs: undefined,
         isEphemeral: false,
         runsCommand: false,
+        isStopCertain: () => options.stop?.runsCommand === true,
         confirmClose: () => findNodeCalls(kv)!.confirmClose!(),
         ...options.stop
       }

@@ -6,8 +6,8 @@ export interface LocalOptions {
   readonly terms: Redacted.Redacted | null
   /** The option `shutdownTimeout`. */
   readonly shutdownMs?: number | undefined
-  /** True under `distkv run`. */
-  readonly runsCommand?: boolean | undefined
+  /** Set by `distkv run`, whose node has no thread. True from SIGTERM or SIGINT on. */
+  readonly isCommandStopping?: (() => boolean) | undefined
   /** Set with the option `redis`. */
   readonly redisPassword?: Redacted.Redacted | undefined
 }

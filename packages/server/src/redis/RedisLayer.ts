@@ -33,7 +33,7 @@ const leastLogBytes = 8192 * KiB
 export const withRedis = <Services>(
   node: Layer.Layer<Services | DistKv, StartError>,
   options: Omit<ServerOptions, "dataDir">,
-  { operatorToken, redisPassword, runsCommand = false, shutdownMs }:
+  { isCommandStopping, operatorToken, redisPassword, shutdownMs }:
     & Partial<LocalOptions>
     & Pick<GateOptions, "operatorToken"> = {}
 ): Layer.Layer<Services | DistKv, StartError> =>
@@ -71,7 +71,8 @@ export const withRedis = <Services>(
     const stop = {
       expectsClose: () => findNodeCalls(kv)?.expectsClose?.() === true,
       confirmClose: () => findNodeCalls(kv)?.confirmClose?.(),
-      runsCommand,
+      runsCommand: isCommandStopping !== undefined,
+      isStopCertain: () => isCommandStopping?.() === true,
       timeoutMs: shutdownMs,
       isEphemeral: (settings?.ephemeral ?? options.ephemeral) === true
     }

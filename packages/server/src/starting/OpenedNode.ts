@@ -62,7 +62,7 @@ export const openNode = Effect.fnUntraced(function*(
   servesHttp: boolean,
   terms: string | null,
   shutdownMs: number | undefined,
-  runsCommand: boolean = false
+  isCommandStopping?: () => boolean
 ): Effect.fn.Return<OpenedNode, StartError, Scope.Scope> {
   trackDiskThreads()
   const options = yield* takeOptions(given)
@@ -74,7 +74,7 @@ export const openNode = Effect.fnUntraced(function*(
     const redisPassword = (options.redis ?? false) === false
       ? undefined
       : yield* (yield* ownPassword).chooseOwnPassword(terms === null ? null : plan.options.dataDir)
-    const local = { terms: terms === null ? null : Redacted.make(terms), shutdownMs, runsCommand, redisPassword }
+    const local = { terms: terms === null ? null : Redacted.make(terms), shutdownMs, isCommandStopping, redisPassword }
     const built = yield* buildNode({ ...plan, local }, toLayer)
     return { ...built, redisUrl: yield* readRedisUrl(Context.get(built.context, DistKv), redisPassword) }
   })

@@ -27,8 +27,8 @@ export interface OwnNode {
   readonly ready: Effect.Effect<void, Failure>
   /** Fails once the node can never serve again. */
   readonly failed: Effect.Effect<never, Failure>
-  /** Hands over the vote ahead of the close. */
-  readonly expectClose: Effect.Effect<void>
+  /** Hands over the vote ahead of the close. That is not certain after a signal that stops only some programs. */
+  readonly expectClose: (isCertain: boolean) => Effect.Effect<void>
 }
 
 const refusalPollMs = 1000
@@ -43,6 +43,7 @@ export const startNode = Effect.fnUntraced(function*(
   const surroundings = yield* Layer.build(
     Layer.merge(TraceExport.layerFor(flags), Layer.succeed(StartedWith, "flags"))
   )
+  let isCommandStopping = false
   const { context, redisUrl, url } = yield* Effect.provideContext(
     openNode(
       // Nothing else runs on this thread.
@@ -53,7 +54,7 @@ export const startNode = Effect.fnUntraced(function*(
       (terms.http ?? false) !== false,
       encodeTerms(terms),
       flags.shutdownTimeout === undefined ? undefined : millisOf(flags.shutdownTimeout),
-      true
+      () => isCommandStopping
     ),
     surroundings
   )
@@ -78,5 +79,10 @@ export const startNode = Effect.fnUntraced(function*(
     Effect.andThen(kv.stopped, Effect.never),
     Effect.forever(Effect.delay(checkRefusal, refusalPollMs))
   )
-  return { kv, redisUrl: redisUrl!, ready, failed, expectClose: expectClose(context) }
+  const noteSignal = (isCertain: boolean): Effect.Effect<void> =>
+    Effect.suspend(() => {
+      isCommandStopping ||= isCertain
+      return expectClose(context)
+    })
+  return { kv, redisUrl: redisUrl!, ready, failed, expectClose: noteSignal }
 })

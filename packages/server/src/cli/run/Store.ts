@@ -23,7 +23,7 @@ export interface Store {
   readonly redisUrl: string
   /** Fails once Redis is gone for good. */
   readonly failed: Effect.Effect<never, CommandFailed>
-  readonly expectClose: Effect.Effect<void>
+  readonly expectClose: (isCertain: boolean) => Effect.Effect<void>
 }
 
 const unshared = ". It does not share the directory, so stop it, or give run another --data-dir"
@@ -91,5 +91,5 @@ export const openStore = Effect.fnUntraced(function*(
   const following = Fiber.join(yield* Effect.forkScoped(follow(first), { startImmediately: true }))
   const ready = "started" in first ? Effect.mapError(first.started.ready, asFailure) : Effect.void
   yield* Effect.raceFirst(following, Effect.andThen(ready, awaitRedis(redisUrl)))
-  return { redisUrl, failed: following, expectClose: Effect.suspend(() => own?.expectClose ?? Effect.void) }
+  return { redisUrl, failed: following, expectClose: (isCertain) => own?.expectClose(isCertain) ?? Effect.void }
 })

@@ -82,7 +82,7 @@ const supervise = Effect.fnUntraced(function*(
   // The hand-over must go on during the close.
   const forkDetached = Effect.runForkWith(yield* Effect.context())
   signals.handle = (signal) => {
-    if (mayStop(signal)) forkDetached(store.expectClose)
+    if (mayStop(signal)) forkDetached(store.expectClose(isStopSignal(signal)))
     fork(command.relay(signal))
   }
   // It may have come while the command was being started.

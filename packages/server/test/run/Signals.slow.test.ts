@@ -81,6 +81,22 @@ describe.runIf(isLinux)("a stop signal", { timeout }, () => {
     expect(run.stderr).not.toMatch(/are stopped: .*node/)
   })
 
+  it.each(["sh", "bash"])("reaches all jobs once if a trap of %s only waits for them", async (shell) => {
+    const project = new Project({
+      "start.sh": "trap 'echo stopping; wait' TERM; node service.mjs worker & node service.mjs & wait"
+    })
+    const run = project.start(`exec distkv run -- ${shell} start.sh`)
+    await Promise.all([run.awaitService(), run.awaitService("worker")])
+    run.child.kill("SIGTERM")
+    await Promise.all([run.awaitText(/service got SIGTERM/), run.awaitText(/worker got SIGTERM/)])
+    await settle(run)
+    await run.awaitText(/worker got SIGUSR2/)
+    for (const name of ["service", "worker"]) project.finish(name)
+    await run.ended()
+    expect(run.signals.filter((line) => line.endsWith("SIGTERM"))).toHaveLength(2)
+    expect(run.stdout).toContain("counted :2")
+  })
+
   it("lets a trap make the service quiet first", async () => {
     const project = new Project({ "start.sh": "trap 'kill -TSTP $!; wait' TERM; node service.mjs & wait" })
     const run = project.start("exec distkv run -- sh start.sh")

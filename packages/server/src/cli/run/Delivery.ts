@@ -113,7 +113,8 @@ export class Delivery {
       const senders = selectSenders(yield* this.#settle((now) => !selectSenders(now).some(isRunning)))
       const hasEnded = !senders.some(isAmong([script]))
       const hasActed = !senders.every(isAmong(members)) || watched.some((one) => listPending(one).length > 0)
-      const missed = hasEnded ? programs : hasForeground || !hasActed ? newest.filter(isAmong(watched)) : []
+      const unserved = !hasActed ? programs : hasForeground ? newest : []
+      const missed = hasEnded ? programs : unserved.filter(isAmong(watched))
       for (const one of watched) for (const signal of listPending(one).filter(mayStop)) this.#note(one, signal)
       // A script among the jobs gets its pending signal again, so that its own trap is watched too.
       const receivers = programs.filter((one) => {

@@ -31,9 +31,11 @@ export class NonVoter {
   /** Called with each round of the replica, before it joins. */
   step(): Effect.Effect<void> {
     const { node: { state }, replica: { declinedVote, voter } } = this
-    const mayBePromoted = (findMember(state.membership, state.id)?.standing ?? "learner") !== "learner"
+    const standing = findMember(state.membership, state.id)?.standing
+    const mayBePromoted = standing !== undefined && standing !== "learner"
     if (voter) return declinedVote && mayBePromoted && isCurrent(state) ? this.save(false) : Effect.void
-    if (!declinedVote) return this.save(true)
+    // A permanent learner without the note is one by an operator's choice.
+    if (!declinedVote) return standing === "learner" ? Effect.void : this.save(true)
     if (mayBePromoted && hasLeader(state) && state.parts.clock() >= this.askAt) this.askForDemotion()
     return Effect.void
   }

@@ -95,6 +95,25 @@ describe.for([2, 3])("under leaders of level %i, a member with voter: false", (l
     assert.strictEqual(standingOf(replicas, "r1"), "learner", "an operator's demotion lasts")
   })
 
+  it.for(["close", "crash"])("does not undo an operator's demotion of its directory by a %s", (ending) => {
+    const replicas = startCluster()
+    const demoted = followerOf(replicas)
+    replicas.call(replicas.leader!.id, (kv) => kv.members.demote(demoted))
+    replicas.run(T)
+    replicas.close(demoted)
+    replicas.startWithVoter(demoted, false)
+    awaitReady(replicas, demoted)
+    replicas.run(2 * T)
+    if (ending === "close") replicas.close(demoted)
+    else replicas.node(demoted).crash()
+    replicas.run(4 * T)
+    setLevel(replicas, 3)
+    replicas.startWithVoter(demoted, true)
+    awaitReady(replicas, demoted)
+    replicas.run(5 * T)
+    assert.strictEqual(standingOf(replicas, demoted), "learner")
+  })
+
   it("keeps no vote from an operator", () => {
     const replicas = startCluster()
     const job = awaitReady(replicas, startJob(replicas))

@@ -8,7 +8,7 @@
  * Invariant (I141): no key ends early, unless the wall clocks of a quorum jump.
  */
 import type { NodeId } from "../../domain/Identity.ts"
-import { voterIds } from "../../domain/Membership.ts"
+import { findMember, voterIds } from "../../domain/Membership.ts"
 import { readNote } from "../notes/Notes.ts"
 import type { NoteWriter } from "../notes/NoteWriter.ts"
 import type { NodeState } from "../roles/NodeState.ts"
@@ -32,7 +32,10 @@ export class Downtime {
   }
 
   reported(from: NodeId, wallMs: number | undefined): void {
-    this.offsets.set(from, wallMs === undefined ? null : wallMs - this.node.now)
+    const { node: { membership, now }, offsets } = this
+    // Only a new member makes the map grow, so that is when those that have left are dropped.
+    if (!offsets.has(from)) { for (const id of offsets.keys()) if (!findMember(membership, id)) offsets.delete(id) }
+    offsets.set(from, wallMs === undefined ? null : wallMs - now)
   }
 
   /** The time that the store's clock should show now; 0 if that is unknown. Null until a quorum has reported. */

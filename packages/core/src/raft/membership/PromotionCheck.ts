@@ -58,7 +58,11 @@ export class PromotionCheck {
   watch(learners: ReadonlySet<NodeId>): void {
     for (const id of this.catchUps.keys()) if (!learners.has(id)) this.catchUps.delete(id)
     for (const id of learners) this.advance(id)
-    for (const id of this.reports.keys()) if (!this.replication.progress.has(id)) this.reports.delete(id)
+    for (const id of this.reports.keys()) {
+      if (this.replication.progress.has(id)) continue
+      this.reports.delete(id)
+      this.node.reportedLevels.delete(id)
+    }
   }
 
   /** True if `id` is one of those learners. */

@@ -142,9 +142,9 @@ export class NodeState {
   diskSpace: DiskSpace = unmeasured
   readonly space = new OwnSpace(this)
   readonly diskSpeed = new DiskSpeed(this)
-  /** Null unless this node leads. */
   /** The levels that followers have reported to this node since it last became the leader. */
   readonly reportedLevels = new Map<NodeId, number>()
+  /** Null unless this node leads. */
   leadership: Leadership | null = null
 
   readonly applying = new Applying(this)

@@ -86,7 +86,8 @@ export class SnapshotSending {
 
   /** Called with every heartbeat: sends lost pieces again, and asks silent followers for their progress. */
   retry(): void {
-    const { node } = this
+    const { node, refusals } = this
+    if (refusals.size > 0) { for (const id of refusals.keys()) if (!this.progress.has(id)) refusals.delete(id) }
     for (const [id, transfer] of this.transfers) {
       if (!this.progress.has(id)) {
         this.transfers.delete(id)

@@ -55,6 +55,19 @@ describe("a leader's commit", () => {
   })
 })
 
+it("a leader forgets the level of a member that has left (I230)", () => {
+  const harness = new NodeHarness({ membership: cluster(3, 1) }).lead([2])
+  const reports = [2, 4].map((from) => peer(from, { _tag: "LinkReport", term: term(2), links: [] }))
+  harness.deliver(accepted({ from: 2, term: 2, index: 1 }), ...reports)
+  assert.hasAllKeys(harness.node.reportedLevels, [id(2), id(4)])
+  harness.administer({ _tag: "RemoveMember", id: id(4), force: true })
+  harness.persist().deliver(accepted({ from: 2, term: 2, index: 2 }))
+  for (let round = 2; round < 60; round++) {
+    harness.elapse(100).deliver(beat, accepted({ from: 2, term: 2, index: 2, round }))
+  }
+  assert.hasAllKeys(harness.node.reportedLevels, [id(2)])
+})
+
 describe("what a leader knows of its members' keys", () => {
   const report = (from: number, ...links: ReadonlyArray<readonly [to: number, accepts: boolean, connected: boolean]>) =>
     peer(from, {

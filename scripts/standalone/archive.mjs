@@ -10,7 +10,7 @@ import { cpSync, globSync, mkdirSync, mkdtempSync, readFileSync, rmSync, writeFi
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { manifestIn, root } from "../published.mjs"
-import { copyPackage, describeMitLicence, findPackage, listPackages, readLicences } from "./dependencies.mjs"
+import { copyPackage, findPackage, listPackages, readLicences } from "./dependencies.mjs"
 
 const { version } = manifestIn(root)
 const launcher = join(import.meta.dirname, "launcher")
@@ -76,7 +76,6 @@ const assemble = (folder) => {
 
   const licences = [
     readFileSync(join(program, "bundle", "LICENSES.txt"), "utf8"),
-    describeMitLicence("Lua 5.1", "1994-2012 Lua.org, PUC-Rio"),
     ...[findPackage("preact", root), ...packages.values(), node].flatMap(readLicences)
   ]
   writeFileSync(join(folder, "LICENSES.txt"), licences.join("\n\n"))

@@ -2,6 +2,7 @@
 import { cpSync, existsSync, globSync, readFileSync, realpathSync } from "node:fs"
 import { createRequire } from "node:module"
 import { basename, join, relative } from "node:path"
+import { describeMitLicence } from "../bundling/licences.mjs"
 import { manifestIn, root } from "../published.mjs"
 
 /**
@@ -73,12 +74,3 @@ export const readLicences = (folder) => {
   if (license !== "MIT") throw new Error(`${name} has no licence file`)
   return [describeMitLicence(`${name} ${version}`, author?.name ?? author ?? "its authors")]
 }
-
-/**
- * The notice for code under the MIT licence that comes without a licence file.
- * @param {string} title
- * @param {string} holder
- * @returns {string}
- */
-export const describeMitLicence = (title, holder) =>
-  `${title}\n\nCopyright (c) ${holder}. It has the MIT licence, whose terms are in the file LICENSE.\n`

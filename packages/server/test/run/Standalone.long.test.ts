@@ -155,6 +155,9 @@ describe.runIf(process.platform === "linux")("the standalone folder", { timeout 
     for (const text of ["Node.js is licensed", "The OpenLDAP Public License", "LZ4 Library"]) {
       assert.include(licences, text)
     }
+    // The npm packages have only the bundle's own list.
+    const ofBundle = fs.readFileSync(join(folder, "lib", "node_modules", "distkv", "bundle", "LICENSES.txt"), "utf8")
+    assert.include(ofBundle, "Lua 5.1\n\nCopyright (c) 1994-2012 Lua.org, PUC-Rio.")
   })
 
   describe.runIf(chromiumFile !== undefined)("below a Python service", () => {

@@ -52,6 +52,7 @@ export class DrainingPeers {
   readonly #now: () => number
   #signalledAt: number | null = null
   #expectedClose = false
+  #wasCertain = false
   #isClosing = false
 
   constructor(channels: Channels, options: StopOptions, now: () => number) {
@@ -62,9 +63,12 @@ export class DrainingPeers {
 
   announce(clients: number): void {
     const expectsClose = this.#options.expectsClose()
-    if (expectsClose && !this.#expectedClose) this.#signalledAt = this.#now()
-    if (!expectsClose && !this.#options.isStopCertain()) this.#signalledAt = null
+    const isCertain = this.#options.isStopCertain()
+    // The limits begin anew at a SIGTERM that follows a thread dump.
+    if (expectsClose && (!this.#expectedClose || isCertain !== this.#wasCertain)) this.#signalledAt = this.#now()
+    if (!expectsClose && !isCertain) this.#signalledAt = null
     this.#expectedClose = expectsClose
+    this.#wasCertain = isCertain
     const stopping = !expectsClose ? Phase.overdue : clients > 0 ? Phase.draining : Phase.unconnected
     this.#channels.announce(this.#isClosing ? Phase.closing : this.#signalledAt === null ? Phase.serving : stopping)
   }

@@ -85,6 +85,21 @@ it("they do not stay for a command that has outlived a signal such as SIGQUIT (I
   assert.isBelow(measureClose(), 10_000)
 })
 
+it("their limit counts from SIGTERM, and not from a SIGQUIT before it (I232)", () => {
+  let isCertain = false
+  const cluster = new RedisCluster({ stop: { runsCommand: true, timeoutMs: 10_000, isStopCertain: () => isCertain } })
+  const { sim } = cluster
+  cluster.awaitOwner()
+  const client = cluster.connect("n3")
+  for (const id of sim.ids) cluster.signalled.add(id)
+  sim.run(12_000)
+  isCertain = true
+  for (const id of ["n1", "n2"]) sim.node(id).close()
+  sim.run(8000)
+  assert.isTrue(sim.node("n1").isRunning)
+  assert.deepStrictEqual(cluster.ask(client, "INCR a"), [1])
+})
+
 it("ephemeral voters close before Docker's kill, if a command hangs without a connection (I232)", () => {
   const { client, cluster, last, measureClose } = closeTwo({ stop: { runsCommand: true, isEphemeral: true } })
   cluster.ask(client, "QUIT")

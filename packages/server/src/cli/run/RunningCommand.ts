@@ -34,7 +34,7 @@ const quietMs = 2000
 const launcherMs = 1000
 /** The time that a process gets to read the rest of a pipe whose writer has ended. */
 const readerMs = 2000
-/** If the command fails later than this after SIGQUIT or SIGWINCH, that signal has meant something else than a stop. */
+/** If the command fails, SIGQUIT and SIGWINCH count as a stop for this long. They may have meant something else. */
 const doubtMs = 60_000
 /** The time between SIGTERM and SIGKILL. */
 const graceMs = 10_000
@@ -57,6 +57,8 @@ export class RunningCommand {
   readonly #parts: Parts
   /** The processes that were asked to stop, each with the time until which that explains a failure of the command. */
   readonly #asked = new Map<string, number>()
+  /** The statuses that mean no failure: 0, and those of the signals that may have stopped the command. */
+  readonly #stopStatuses = new Set([0])
   #isStopping = false
   #wasInterrupted = false
   /** Waits until all signals so far have been passed on. */
@@ -79,8 +81,10 @@ export class RunningCommand {
   /** Waits for the command and for those that may finish, and ends the others. Returns how the command has ended. */
   readonly ended: Effect.Effect<Ending, CommandFailed> = Effect.gen({ self: this }, function*() {
     const ending = yield* Deferred.await(this.#parts.exited)
-    if (ending !== 0) { for (const [id, until] of this.#asked) if (until < performance.now()) this.#asked.delete(id) }
-    const mayFinish = (one: Process): boolean => ending === 0 && !this.#isStopping || this.#asked.has(identify(one))
+    const status = typeof ending === "number" ? ending : statusAfter(ending)
+    const isAsked = (one: Process): boolean =>
+      (this.#asked.get(identify(one)) ?? 0) > (this.#stopStatuses.has(status) ? 0 : performance.now())
+    const mayFinish = (one: Process): boolean => ending === 0 && !this.#isStopping || isAsked(one)
     const report = Effect.flatMap(
       Effect.delay(this.count, quietMs),
       ({ members }) =>
@@ -94,8 +98,7 @@ export class RunningCommand {
       yield* Effect.logInfo(`the command has ended, so its other processes are stopped: ${describe(left)}`)
       yield* this.stop
     }
-    if (typeof ending === "number" || (ending === "SIGINT" && this.#wasInterrupted)) return ending
-    return statusAfter(ending)
+    return ending === "SIGINT" && this.#wasInterrupted ? ending : status
   })
 
   /** Passes on a signal that this process has got, to those that have not got it too. Signals keep their order. */
@@ -103,6 +106,7 @@ export class RunningCommand {
     const { askWitness, exited } = this.#parts
     const [earlier, done] = [this.#relayed, Deferred.makeUnsafe<void>()]
     this.#isStopping ||= isStopSignal(signal) || mayStop(signal) && !Deferred.isDoneUnsafe(exited)
+    if (mayStop(signal)) this.#stopStatuses.add(statusAfter(signal))
     this.#relayed = Deferred.await(done)
     this.#wasInterrupted ||= signal === "SIGINT"
     return Effect.gen({ self: this }, function*() {

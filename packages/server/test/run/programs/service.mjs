@@ -6,7 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { call } from "./redis.mjs"
 
 const [name = "service", status = "0", ...workers] = process.argv.slice(2)
-for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGUSR2", "SIGTSTP"]) {
+for (const signal of ["SIGINT", "SIGTERM", "SIGHUP", "SIGQUIT", "SIGUSR2", "SIGTSTP"]) {
   process.on(signal, () => console.log(name, "got", signal))
 }
 for (const worker of workers) spawn(process.execPath, [import.meta.filename, worker], { stdio: "inherit" })

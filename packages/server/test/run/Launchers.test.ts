@@ -34,6 +34,7 @@ it.each([
   [["/usr/bin/node", ".yarn/releases/yarn-4.5.0.cjs", "start"], [1]],
   [["node", "/usr/lib/node_modules/pnpm/bin/pnpm.cjs"], [1]],
   [["pnpm", "start"], [1]],
+  [["timeout", "1h", "serve"], [1]],
   [["node", "--run", "start"], [1]],
   [["/bin/sh", "-c", "PORT=1 serve >&2"], [1]],
   [["bash", "-lc", "serve"], [1]],
@@ -73,6 +74,7 @@ it.each<[NodeJS.Signals, string, ReadonlyArray<Traits>, ReadonlyArray<number>]>(
   ["SIGHUP", "a trap rather than a job that it would end", [catching, background, {}], [0]],
   ["SIGHUP", "the trap of a script that waits", [catching, { ...catching, ignored: ["SIGINT"] }], [0]],
   ["SIGHUP", "those jobs in the background that catch it", [{}, { ...catching, ...background }, background], [1]],
+  ["SIGHUP", "no trap for the script's end", [{ caught: ["SIGHUP", "SIGXCPU"] }, { ...catching, ...background }], [1]],
   ["SIGHUP", "the script if none does", [{}, background], [0]]
 ])("%s goes to %s", (signal, _, [script, ...jobs], expected) => {
   const members = [

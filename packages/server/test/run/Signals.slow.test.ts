@@ -64,6 +64,12 @@ describe.runIf(isLinux)("a stop signal", { timeout }, () => {
       "trap 'kill $!' TERM; (trap 'kill $!' TERM; node service.mjs & wait) & wait"
     ],
     ["passes it on with job control", "bash", "set -m; trap 'kill $!; wait' TERM; node service.mjs & wait"],
+    ...["sh", "bash"].map((shell) => [
+      `of ${shell} passes it on after a sleep`,
+      shell,
+      "trap 'kill $!; wait; exit' TERM; node service.mjs &\nwhile true; do sleep 100; done"
+    ]),
+    ["cannot run behind timeout", "bash", "trap 'rm -f lock' EXIT TERM; timeout 1h node service.mjs; true"],
     ["only ends the script", "sh", "trap exit TERM; node service.mjs & wait"],
     ["cannot run yet", "bash", "sleep 500 & trap 'kill $!; wait' TERM; node service.mjs < /dev/null; true"],
     ["is for the script's end", "bash", "sleep 500 & trap 'kill $!; wait' EXIT; node service.mjs; true"]
@@ -86,15 +92,34 @@ describe.runIf(isLinux)("a stop signal", { timeout }, () => {
       "start.sh": "trap 'echo stopping; wait' TERM; node service.mjs worker & node service.mjs & wait"
     })
     const run = project.start(`exec distkv run -- ${shell} start.sh`)
-    await Promise.all([run.awaitService(), run.awaitService("worker")])
+    const [, worker = 0] = await Promise.all([run.awaitService(), run.awaitService("worker")])
     run.child.kill("SIGTERM")
     await Promise.all([run.awaitText(/service got SIGTERM/), run.awaitText(/worker got SIGTERM/)])
     await settle(run)
-    await run.awaitText(/worker got SIGUSR2/)
+    process.kill(worker, "SIGHUP")
+    await run.awaitText(/worker got SIGHUP/)
     for (const name of ["service", "worker"]) project.finish(name)
     await run.ended()
     expect(run.signals.filter((line) => line.endsWith("SIGTERM"))).toHaveLength(2)
     expect(run.stdout).toContain("counted :2")
+  })
+
+  it("leaves the order to a trap that stops one job after the other", async () => {
+    const project = new Project({
+      "start.sh": "trap 'kill %1; wait %1; kill %2; wait' TERM; node service.mjs & node service.mjs proxy & wait"
+    })
+    const run = project.start("exec distkv run -- bash start.sh")
+    const [, proxy = 0] = await Promise.all([run.awaitService(), run.awaitService("proxy")])
+    run.child.kill("SIGTERM")
+    await run.awaitText(/service got SIGTERM/)
+    process.kill(proxy, "SIGHUP")
+    await run.awaitText(/proxy got SIGHUP/)
+    project.finish("service")
+    await run.awaitText(/proxy got SIGTERM/)
+    project.finish("proxy")
+    await run.ended()
+    expect(run.stdout).toMatch(/service counted.*proxy got SIGTERM/s)
+    expect(run.signals).toHaveLength(3)
   })
 
   it("lets a trap make the service quiet first", async () => {

@@ -8,11 +8,13 @@
 import { Effect, type Scope } from "effect"
 import { signalProcess } from "../child/Relaying.ts"
 import { type Census, identify, selectDescendants } from "./Family.ts"
-import { chooseReceivers, isInBackground, listJobs, mayTrap } from "./Launchers.ts"
+import { chooseReceivers, hasExitTrap, isInBackground, listJobs, mayTrap } from "./Launchers.ts"
 import type { Process } from "./ProcessTable.ts"
 import { isStopSignal, listRelayedSignals, mayStop } from "./SignalKinds.ts"
 
 type Processes = ReadonlyArray<Process>
+/** What a script does at a signal. It has acted if it has signalled a job, or started a command. */
+type Reaction = "ended" | "acted" | "none"
 
 const pollMs = 10
 /** The longest wait for jobs to be suspended, and then for a busy trap. */
@@ -93,33 +95,60 @@ export class Delivery {
     })
   }
 
+  /** Suspends the programs until the scope ends, and returns those with which that has worked. */
+  #suspend(script: Process, programs: Processes): Effect.Effect<Processes, never, Scope.Scope> {
+    return Effect.gen({ self: this }, function*() {
+      yield* Effect.addFinalizer(() => Effect.sync(() => this.#resume(programs)))
+      // With `set -m`, each job has a group of its own, and the shell would stop waiting for a suspended child.
+      const watched = programs.filter((one) =>
+        (one.group === script.group || one.parent !== script.pid) && signalProcess(one.pid, "SIGSTOP")
+      )
+      for (const { pid } of watched) this.#suspended.add(pid)
+      yield* this.#settle((now) => now.filter(isAmong(watched)).every(({ state }) => state === "suspended"))
+      return watched
+    })
+  }
+
   #watchTrap(script: Process, members: Processes): Effect.Effect<void, never, Scope.Scope> {
     return Effect.gen({ self: this }, function*() {
       const jobs = listJobs(script, members)
       const programs = chooseReceivers(jobs, members, "SIGTERM")
-      const newest = chooseReceivers(jobs.slice(-1), members, "SIGTERM")
-      const hasForeground = jobs.slice(-1).some((job) => job.readStreams() !== undefined && !isInBackground(job))
-      yield* Effect.addFinalizer(() => Effect.sync(() => this.#resume(programs)))
-      // With `set -m`, each job has a group of its own, and the shell would stop waiting for a suspended one.
-      const watched = programs.filter((one) => one.group === script.group && signalProcess(one.pid, "SIGSTOP"))
-      for (const { pid } of watched) this.#suspended.add(pid)
-      yield* this.#settle((now) => now.filter(isAmong(watched)).every(({ state }) => state === "suspended"))
-      this.#signalOne(script)
-      this.#resume([script])
+      const watched = yield* this.#suspend(script, programs)
+      const newest = jobs.slice(-1).filter((job) => job.readStreams() !== undefined && !isInBackground(job))
+      const foreground = chooseReceivers(newest, members, "SIGTERM").filter(isAmong(watched))
+      const isStop = isStopSignal(this.#signal)
+      let served: Processes = []
 
       /** The script, the commands of its trap, and the launchers between it and the programs. */
       const selectSenders = (now: Processes): Processes =>
         selectDescendants(now.filter((one) => !isAmong(programs)(one)), isAmong([script, ...jobs]))
-      const senders = selectSenders(yield* this.#settle((now) => !selectSenders(now).some(isRunning)))
-      const hasEnded = !senders.some(isAmong([script]))
-      const hasActed = !senders.every(isAmong(members)) || watched.some((one) => listPending(one).length > 0)
-      const unserved = !hasActed ? programs : hasForeground ? newest : []
-      const missed = hasEnded ? programs : unserved.filter(isAmong(watched))
+      const awaitReaction = Effect.map(
+        this.#settle((now) => ![...selectSenders(now), ...now.filter(isAmong(served))].some(isRunning)),
+        (now): Reaction => {
+          const senders = selectSenders(now)
+          if (!senders.some(isAmong([script]))) return "ended"
+          const hasSignalled = watched.some((one) => !isAmong(served)(one) && listPending(one).length > 0)
+          return hasSignalled || !senders.every(isAmong(members)) ? "acted" : "none"
+        }
+      )
+
+      // Only bash's trap for its own end runs beside a job in the foreground.
+      const besideTrap = hasExitTrap(script) ? foreground : []
+      this.#signalOne(script)
+      this.#resume([script])
+      let reaction = yield* awaitReaction
+      // The trap may wait behind the job in the foreground, such as `sleep` in a loop, and then signal the others.
+      if (reaction === "none" && isStop && foreground.length > 0 && foreground.length < watched.length) {
+        yield* this.#sendEach(served = foreground, members)
+        this.#resume(served)
+        reaction = yield* awaitReaction
+      }
+      const missed = { ended: programs, acted: besideTrap, none: watched }[reaction]
       for (const one of watched) for (const signal of listPending(one).filter(mayStop)) this.#note(one, signal)
       // A script among the jobs gets its pending signal again, so that its own trap is watched too.
-      const receivers = programs.filter((one) => {
+      const receivers = programs.filter((one) => !isAmong(served)(one)).filter((one) => {
         const pending = listPending(one)
-        return pending.length > 0 ? pending.includes(this.#signal) : isStopSignal(this.#signal) && isAmong(missed)(one)
+        return pending.length > 0 ? pending.includes(this.#signal) : isStop && isAmong(missed)(one)
       })
       yield* this.#sendEach(receivers, members)
     })

@@ -5,6 +5,7 @@
  *     process                            who gets a stop signal           who gets another signal
  *     a program                          itself                           itself
  *     npm, or a shell with one command   its jobs, whose status it takes  its jobs
+ *     `timeout`                          the same                         the same
  *     a script                           itself, and its jobs             the service among its jobs, or its trap
  *     a script that traps the signal     itself; `Delivery.ts` watches    the same
  */
@@ -40,11 +41,14 @@ const classify = ({ readSignals, readWords }: Process): Kind => {
       : "script"
   }
   const isRunByNode = /^node(js)?$/.test(name) && (/^--run\b/.test(second) || packageManager.test(basename(second)))
-  return packageManager.test(name) || isRunByNode ? "launcher" : "program"
+  return name === "timeout" || packageManager.test(name) || isRunByNode ? "launcher" : "program"
 }
 
 export const mayTrap = (one: Process, signal: NodeJS.Signals): boolean =>
   classify(one) === "script" && mayCatch(one, signal)
+
+/** With a trap for its end, bash catches all signals that would end it, even those that no script traps. */
+export const hasExitTrap = ({ readSignals }: Process): boolean => readSignals()?.caught.includes("SIGXCPU") === true
 
 /** True if it reads the output of another member, as `tee` does. It ends by itself after that one. */
 export const isReader = (one: Process, members: Processes): boolean => {
@@ -72,7 +76,9 @@ export const chooseReceivers = (roots: Processes, members: Processes, signal: No
     if (kind === "launcher") return below(jobs)
     if (isStopSignal(signal)) return mayCatch(root, signal) ? [root] : [root, ...below(jobs)]
     // The signal would end a process that does not catch it, so one that does is preferred.
-    const choices = isInBackground(jobs.at(-1)!) ? [[root], below(jobs)] : [below(jobs.slice(-1)), [root]]
+    const isWaiting = isInBackground(jobs.at(-1)!)
+    const services = below(isWaiting ? jobs : jobs.slice(-1))
+    const choices = isWaiting && !hasExitTrap(root) ? [[root], services] : [services, [root]]
     return choices.map((some) => some.filter((one) => mayCatch(one, signal))).find((some) => some.length > 0) ??
       choices[0]!
   })

@@ -227,7 +227,12 @@ const logStore = (
   LogStore.of({
     recover: started("the log cannot be read", () => log.recover()),
     saveIdentity: (identity) => started("the identity cannot be saved", () => log.saveIdentity(identity)),
-    write: (write) => started("the log cannot be written", () => log.write(write)),
+    write: (write) =>
+      Effect.callback((resume) =>
+        log.write(write, (failure) => {
+          resume(failure === null ? Effect.void : Effect.fail(storageFailed("the log cannot be written", failure)))
+        })
+      ),
     compact: (to) => started("the log cannot be compacted", () => log.compact(to)),
     read: (from, to, maxBytes) => started("the log cannot be read", () => log.read(from, to, maxBytes)),
     spaceLeft: started(`the free space of ${directory} cannot be read`, spaceLeft)

@@ -1,7 +1,7 @@
 /** File calls on the threads that all nodes of this event loop share. */
 import { constants, type Stats } from "node:fs"
 import type { Request } from "./FileThread.ts"
-import { FileThreads } from "./FileThreads.ts"
+import { FileThreads, type Job, submitToSharedPool } from "./FileThreads.ts"
 import { runInSharedPool } from "./runInSharedPool.ts"
 
 let threads: FileThreads | undefined
@@ -11,6 +11,10 @@ const sharesDescriptors = process.versions["deno"] === undefined
 
 const send = (request: Request): Promise<unknown> =>
   sharesDescriptors ? (threads ??= new FileThreads()).run(request) : runInSharedPool(request)
+
+/** Makes a call without a promise. */
+export const submitJob = (job: Job): void =>
+  sharesDescriptors ? (threads ??= new FileThreads()).submit(job) : submitToSharedPool(job)
 
 /** Keeps the threads until the result is called. */
 export const holdFileThreads = (): () => void => (threads ??= new FileThreads()).hold()

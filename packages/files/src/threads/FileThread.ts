@@ -19,6 +19,7 @@ const [idle, write, call, end] = [0, 1, 2, 3]
 
 /** A longer write is a partial one. Only the pages that have been used take memory. */
 const maxWriteBytes = 16 * 1024 * 1024
+const maxSetBytes = 2048
 /** The pieces of a read that begins at the start of a file. */
 const readBytes = 1024 * 1024
 
@@ -92,10 +93,12 @@ interface SharedMemory {
 /** Copies as much as fits, and returns its length. */
 const gather = (pieces: ReadonlyArray<Uint8Array>, into: Buffer): number => {
   let at = 0
-  for (const piece of pieces) {
+  for (let i = 0; i < pieces.length; i++) {
+    const piece = pieces[i]!
     const to = Math.min(at + piece.length, into.length)
-    // `set` copies to shared memory byte by byte unless both sides are aligned.
-    if (to > at) into.fill(piece, at, to)
+    // `set` copies to shared memory by words or even bytes, but `fill` takes longer to begin.
+    if (piece.length <= maxSetBytes && to - at === piece.length) into.set(piece, at)
+    else if (to > at) into.fill(piece, at, to)
     at = to
   }
   return at

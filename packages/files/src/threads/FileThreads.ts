@@ -15,10 +15,10 @@ import { findContainerMemory } from "../ProcessLimits.ts"
 import { FileThread, type Request } from "./FileThread.ts"
 import { runInSharedPool } from "./runInSharedPool.ts"
 
-interface Job {
+export interface Job {
   readonly request: Request
   readonly resolve: (value: unknown) => void
-  readonly reject: (cause: unknown) => void
+  readonly reject: (cause: Error) => void
 }
 
 /** Another thread starts if the queue has not moved for this long. */
@@ -40,6 +40,9 @@ const lingerMs = 1000
 
 const isCall = (request: Request, name: string): request is Extract<Request, { name: string }> =>
   "name" in request && request.name === name
+
+export const submitToSharedPool = ({ reject, request, resolve }: Job): void =>
+  void runInSharedPool(request).then(resolve, reject)
 
 export class FileThreads {
   /** Calls take the first idle one, so that the last one is unused if it is not needed. */
@@ -72,13 +75,16 @@ export class FileThreads {
 
   /** Calls that overlap may run in any order. */
   run(request: Request): Promise<unknown> {
-    return new Promise((resolve, reject) => {
-      const job = { request, resolve, reject }
-      if (!isMainThread && isCall(request, "close")) return this.#closeOnOpener(job, request.args[0])
-      this.#queue.push(job)
-      this.#dispatch()
-      if (this.#queue.length === 1) this.#countQueue()
-    })
+    return new Promise((resolve, reject) => this.submit({ request, resolve, reject }))
+  }
+
+  /** The same without a promise. */
+  submit(job: Job): void {
+    const { request } = job
+    if (!isMainThread && isCall(request, "close")) return this.#closeOnOpener(job, request.args[0])
+    this.#queue.push(job)
+    this.#dispatch()
+    if (this.#queue.length === 1) this.#countQueue()
   }
 
   /**
@@ -94,7 +100,7 @@ export class FileThreads {
 
   #closeOnOpener(job: Job, descriptor: unknown): void {
     const opener = this.#openers.get(descriptor)
-    if (opener === undefined) return job.resolve(runInSharedPool(job.request))
+    if (opener === undefined) return submitToSharedPool(job)
     this.#openers.delete(descriptor)
     this.#closes.set(job, opener)
     this.#dispatch()
@@ -115,7 +121,7 @@ export class FileThreads {
     }, lingerMs).unref()
   }
 
-  #dispatch(): void {
+  #dispatchCloses(): void {
     for (const [job, opener] of this.#closes) {
       if (!opener.isIdle) continue
       this.#closes.delete(job)
@@ -123,8 +129,12 @@ export class FileThreads {
       if (opener.hasEnded) job.resolve(undefined)
       else this.#assign(opener, job)
     }
-    for (const thread of this.#threads) {
-      if (this.#queue.length === 0) return
+  }
+
+  #dispatch(): void {
+    if (this.#closes.size > 0) this.#dispatchCloses()
+    for (let i = 0; i < this.#threads.length && this.#queue.length > 0; i++) {
+      const thread = this.#threads[i]!
       if (thread.isIdle && !thread.hasEnded) this.#assign(thread, this.#queue.shift()!)
     }
     if (this.#queue.length === 0) return
@@ -144,7 +154,7 @@ export class FileThreads {
         this.#dispatch()
       })
     } catch (cause) {
-      reject(cause)
+      reject(cause as Error)
       this.#dispatch()
     }
   }
@@ -178,7 +188,7 @@ export class FileThreads {
     if (this.#isStarting) return
     if (performance.now() < this.#retryAt) {
       if (this.#countThreads() > 0) return
-      for (const { request, resolve } of this.#queue.splice(0)) resolve(runInSharedPool(request))
+      for (const job of this.#queue.splice(0)) submitToSharedPool(job)
       return
     }
     this.#isStarting = true

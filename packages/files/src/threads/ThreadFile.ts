@@ -1,11 +1,13 @@
 /** An open file, like Node's `FileHandle`, whose calls do not wait in libuv's pool. It must be closed. */
-import { callOnThread, type FileStats, readOnThread, statOnThread, writeOnThread } from "./Calls.ts"
+import { callOnThread, type FileStats, readOnThread, statOnThread, submitJob, writeOnThread } from "./Calls.ts"
 
 /**
  * A file is filled in writes of this size. Linux caches a larger write in larger pages, up to 2 MiB, and later walks
  * and books such a page in full for every small write to it.
  */
 const fillBytes = 8 * 1024
+
+const makeClosedError = (): Error => Object.assign(new Error("file closed"), { code: "EBADF" })
 
 export class ThreadFile {
   readonly #descriptor: number
@@ -25,6 +27,25 @@ export class ThreadFile {
   /** The same for several pieces. */
   async writev(pieces: ReadonlyArray<Uint8Array>, position: number): Promise<{ bytesWritten: number }> {
     return { bytesWritten: await this.#use((descriptor) => writeOnThread(descriptor, pieces, position)) }
+  }
+
+  /**
+   * Writes all the bytes, which must not change until `done` is called. It makes no promise, because each commit of a
+   * log waits for it.
+   */
+  writeAll(bytes: Uint8Array, position: number, done: (failure: Error | null) => void): void {
+    if (this.#closed !== null) return done(makeClosedError())
+    this.#calls++
+    const end = (failure: Error | null): void => {
+      this.#endCall()
+      done(failure)
+    }
+    const resolve = (answer: unknown): void => {
+      const written = answer as number
+      if (written === bytes.length) end(null)
+      else this.writeAll(bytes.subarray(written), position + written, end)
+    }
+    submitJob({ request: { descriptor: this.#descriptor, pieces: [bytes], position }, resolve, reject: end })
   }
 
   /** Writes this many zeros at the start of the file. */
@@ -71,12 +92,16 @@ export class ThreadFile {
   }
 
   async #use<A>(call: (descriptor: number) => Promise<A>): Promise<A> {
-    if (this.#closed !== null) throw Object.assign(new Error("file closed"), { code: "EBADF" })
+    if (this.#closed !== null) throw makeClosedError()
     this.#calls++
     try {
       return await call(this.#descriptor)
     } finally {
-      if (--this.#calls === 0) this.#onIdle?.()
+      this.#endCall()
     }
+  }
+
+  #endCall(): void {
+    if (--this.#calls === 0) this.#onIdle?.()
   }
 }

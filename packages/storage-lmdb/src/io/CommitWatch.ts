@@ -2,6 +2,7 @@
 import { StorageFailed } from "@distkv/core"
 import { isError } from "@distkv/core/internal"
 import { isPromise } from "node:util/types"
+import { type Done, toError, untilDone } from "./Done.ts"
 import type { FailStop } from "./Failure.ts"
 import { describeCause } from "./Failure.ts"
 
@@ -15,33 +16,65 @@ const checksPerTimeout = 100
 const hurriedWeight = 30
 const longestCheckMs = 100
 
-/** Resolves when the commit does; rejects with `StorageFailed`. `name` is the environment's name in messages. */
-export const watched = async (
+/** Watches one commit at a time. Commits that follow each other closely share a timer. */
+export class CommitWatch {
+  readonly #name: string
+  readonly #timeoutMs: number
+  readonly #checkMs: number
+  readonly #failStop: FailStop
+  #timer: NodeJS.Timeout | undefined
+  #checks = 0
+  #done: Done | null = null
+
+  /** `name` is that of the log or environment in messages. */
+  constructor(name: string, timeoutMs: number, failStop: FailStop) {
+    this.#name = name
+    this.#timeoutMs = timeoutMs
+    this.#checkMs = Math.min(longestCheckMs, Math.ceil(timeoutMs / checksPerTimeout))
+    this.#failStop = failStop
+  }
+
+  /** `done` gets a `StorageFailed` if the commit fails or is stuck. */
+  begin(done: Done): void {
+    this.#done = done
+    // The next check of a running timer may be due at once, so it does not count.
+    this.#checks = this.#timer === undefined ? 0 : -1
+    this.#timer ??= setInterval(() => this.#check(), this.#checkMs).unref()
+  }
+
+  /** Takes the result of the commit. It is ignored if the commit was given up. */
+  readonly end: Done = (failure) => {
+    const done = this.#done
+    this.#done = null
+    if (failure === null || failure instanceof StorageFailed) done?.(failure)
+    else done?.(this.#failStop.fail(`a commit to the ${this.#name} failed: ${describeCause(failure)}`, failure))
+  }
+
+  stopTimer(): void {
+    clearInterval(this.#timer)
+    this.#timer = undefined
+  }
+
+  #check(): void {
+    if (this.#done === null) return this.stopTimer()
+    const { isHurried } = this.#failStop
+    this.#checks += isHurried ? hurriedWeight : 1
+    if (this.#checks * this.#checkMs < this.#timeoutMs) return
+    const time = isHurried ? "too long for a closing node" : `more than ${this.#timeoutMs} ms`
+    this.end(this.#failStop.fail(`a commit to the ${this.#name} has taken ${time}: the disk is stuck`))
+  }
+}
+
+/** Resolves when the commit does; rejects with `StorageFailed`. */
+export const watched = (
   name: string,
   committed: Promise<void>,
   commitTimeoutMs: number,
   failStop: FailStop
 ): Promise<void> => {
-  let timer: NodeJS.Timeout | undefined
-  const checkMs = Math.min(longestCheckMs, Math.ceil(commitTimeoutMs / checksPerTimeout))
-  let checks = 0
-  const stuck = new Promise<never>((_, reject) => {
-    timer = setInterval(() => {
-      checks += failStop.isHurried ? hurriedWeight : 1
-      if (checks * checkMs < commitTimeoutMs) return
-      const time = failStop.isHurried ? "too long for a closing node" : `more than ${commitTimeoutMs} ms`
-      reject(failStop.fail(`a commit to the ${name} has taken ${time}: the disk is stuck`))
-    }, checkMs).unref()
-  })
-  try {
-    await Promise.race([committed, stuck])
-  } catch (cause) {
-    if (cause instanceof StorageFailed) throw cause
-    const reason = await reasonOfCommit(cause)
-    throw failStop.fail(`a commit to the ${name} failed: ${describeCause(reason)}`, reason)
-  } finally {
-    clearInterval(timer)
-  }
+  const watch = new CommitWatch(name, commitTimeoutMs, failStop)
+  committed.then(() => watch.end(null), async (cause: unknown) => watch.end(toError(await reasonOfCommit(cause))))
+  return untilDone((done) => watch.begin(done)).finally(() => watch.stopTimer())
 }
 
 /**

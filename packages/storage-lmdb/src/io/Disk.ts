@@ -1,6 +1,7 @@
 /** Disk operations of the storage other than file access, so that tests can replace them. */
 import { fileSystem } from "@distkv/files/internal"
 import { Context } from "effect"
+import { type Done, reportTo, untilDone } from "./Done.ts"
 
 export interface DiskFunctions {
   /** Runs one commit of an environment. */
@@ -23,8 +24,16 @@ export const computeFreeBytes = (
   { bavail, bsize, frsize = bsize }: { readonly bavail: number; readonly bsize: number; readonly frsize?: number }
 ): number => bavail * frsize
 
+const runAtOnce: DiskFunctions["commit"] = (run) => run()
+
+/** Passes a commit through `disk.commit`. That takes promises only if something is there to observe or delay it. */
+export const commitOn = (disk: DiskFunctions, run: (done: Done) => void, done: Done): void => {
+  if (disk.commit === runAtOnce) run(done)
+  else reportTo(done, new Promise((resolve) => resolve(disk.commit(() => untilDone(run)))))
+}
+
 export const realDisk: DiskFunctions = {
-  commit: (run) => run(),
+  commit: runAtOnce,
   freeBytes: async (directory) => computeFreeBytes(await fileSystem.statfs(directory))
 }
 

@@ -97,17 +97,33 @@ export class FailStop {
 
 /** Runs tasks one at a time, in the order in which they were submitted. */
 export class Sequence {
-  private tail: Promise<void> = Promise.resolve()
+  private readonly waiting: Array<() => void> = []
+  private isBusy = false
+
+  /** Starts the task at once if no other is in progress. It must call `leave` when it has ended. */
+  enter(task: () => void): void {
+    if (this.isBusy) return void this.waiting.push(task)
+    this.isBusy = true
+    task()
+  }
+
+  leave(): void {
+    const next = this.waiting.shift()
+    if (next === undefined) this.isBusy = false
+    // Tasks that end at once would otherwise call each other, and overflow the stack.
+    else void Promise.resolve().then(next)
+  }
 
   run<A>(task: () => Promise<A>): Promise<A> {
-    const result = this.tail.then(task)
-    this.tail = result.then(ignore, ignore)
+    const result = new Promise<void>((resolve) => this.enter(resolve)).then(task)
+    const leave = (): void => this.leave()
+    result.then(leave, leave)
     return result
   }
 
   /** Resolves once all tasks submitted so far have settled; never rejects. */
   idle(): Promise<void> {
-    return this.tail
+    return this.run(() => Promise.resolve())
   }
 }
 

@@ -1,6 +1,7 @@
 /** The log in an LMDB environment: one row per entry, and rows for base and hard state. */
 import type { HardState, Identity, LogEntry, LogId, LogIndex, Term, TermRun } from "@distkv/core"
 import { after, logStart } from "@distkv/core"
+import { type Done, reportTo } from "../io/Done.ts"
 import type { Environment } from "../lmdb/Environment.ts"
 import { Batch } from "../lmdb/Environment.ts"
 import type { MetaRows } from "../lmdb/MetaRows.ts"
@@ -58,7 +59,11 @@ export class LmdbLog implements LogBackend {
     this.hardState = hardState
   }
 
-  async commit({ entries, hardState, reset }: LogStep): Promise<void> {
+  commit(step: LogStep, done: Done): void {
+    reportTo(done, this.commitStep(step))
+  }
+
+  private async commitStep({ entries, hardState, reset }: LogStep): Promise<void> {
     const last = entries.at(-1)?.index ?? reset?.index ?? this.last
     const batch = new Batch()
     if (hardState !== null) this.meta.put(batch, hardStateRow, hardState)

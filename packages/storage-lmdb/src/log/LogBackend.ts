@@ -1,5 +1,6 @@
 /** Storage for a log's entries, base and hard state: sub-databases of LMDB, or segments. */
 import type { HardState, Identity, LogEntry, LogId, LogIndex, LogSize, Term, TermRun } from "@distkv/core"
+import type { Done } from "../io/Done.ts"
 
 /** Changes that become durable together. */
 export interface LogStep {
@@ -29,7 +30,7 @@ export interface LogBackend {
   readonly checkOwnerUnsafe: (identity: Identity) => void
   /** Records `identity` as the log's owner, with this hard state. */
   readonly claim: (identity: Identity, hardState: HardState) => Promise<void>
-  readonly commit: (step: LogStep) => Promise<void>
+  readonly commit: (step: LogStep, done: Done) => void
   /** Removes entries up to `to`, or only some of them; `base` shows the progress. */
   readonly compact: (to: LogIndex) => Promise<void>
   /** Reads retained entries: at least one, and otherwise at most `maxBytes`. */

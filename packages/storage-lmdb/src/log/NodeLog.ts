@@ -20,6 +20,7 @@ import { writeIdentity } from "../directory/IdentityFile.ts"
 import type { Mark, MarkFile } from "../directory/MarkFile.ts"
 import { awaitDescriptors } from "../io/awaitDescriptors.ts"
 import { settlesSoon, watched } from "../io/CommitWatch.ts"
+import { type Done, reportTo, untilDone } from "../io/Done.ts"
 import type { FailStop } from "../io/Failure.ts"
 import { describeCause, Sequence } from "../io/Failure.ts"
 import type { LogBackend, LogStep } from "./LogBackend.ts"
@@ -98,21 +99,13 @@ export class NodeLog {
     })
   }
 
-  write(write: LogWrite): Promise<void> {
-    return this.writes.run(async () => {
-      this.parts.failStop.check()
-      const { base, hardState, last: before } = this.backend
-      if (hardState === null) {
-        throw new StorageFailed({ message: "the identity must be saved before the first write; nothing was written" })
-      }
-      const flaw = flawOfWrite(write, after(base.index), before)
-      if (flaw !== null) throw new StorageFailed({ message: `${flaw}; nothing was written` })
-      const last = write.entries.at(-1)?.index ?? write.reset?.index ?? before
-      const newState = isSame(write.hardState, hardState) ? null : write.hardState
-      const step = { hardState: newState, reset: write.reset ?? null, entries: write.entries }
-      if (newState === null && last >= before) await this.backend.commit(step)
-      else await this.marks.run(() => this.commitMarked(step, hardState, last))
-    })
+  write(write: LogWrite, done: Done): void {
+    this.writes.enter(() =>
+      this.commit(write, (failure) => {
+        this.writes.leave()
+        done(failure)
+      })
+    )
   }
 
   /** Compacts in slices, so that writes are not delayed by a long commit. */
@@ -178,10 +171,25 @@ export class NodeLog {
     )
   }
 
+  private commit(write: LogWrite, done: Done): void {
+    const { failure } = this.parts.failStop
+    if (failure !== null) return done(failure)
+    const { base, hardState, last: before } = this.backend
+    if (hardState === null) return done(refuse("the identity must be saved before the first write"))
+    const flaw = flawOfWrite(write, after(base.index), before)
+    if (flaw !== null) return done(refuse(flaw))
+    const { entries, reset = null } = write
+    const last = entries.length > 0 ? entries[entries.length - 1]!.index : reset?.index ?? before
+    const newState = isSame(write.hardState, hardState) ? null : write.hardState
+    const step = { hardState: newState, reset, entries }
+    if (newState === null && last >= before) this.backend.commit(step, done)
+    else reportTo(done, this.marks.run(() => this.commitMarked(step, hardState, last)))
+  }
+
   private async commitMarked(step: LogStep, oldState: HardState, last: LogIndex): Promise<void> {
     const floor = this.parts.mark.mark?.floor ?? 0
     if (last < floor) await this.writeMark(oldState, last)
-    await this.backend.commit(step)
+    await untilDone((done) => this.backend.commit(step, done))
     if (step.hardState !== null) await this.writeMark(step.hardState, last)
   }
 
@@ -220,5 +228,7 @@ export class NodeLog {
     })
   }
 }
+
+const refuse = (why: string): StorageFailed => new StorageFailed({ message: `${why}; nothing was written` })
 
 const isSame = (a: HardState | null, b: HardState | null): boolean => a?.term === b?.term && a?.votedFor === b?.votedFor

@@ -5,6 +5,7 @@ import { Effect } from "effect"
 import { stat } from "node:fs/promises"
 import { join } from "node:path"
 import { vi } from "vitest"
+import { untilDone } from "../../src/io/Done.ts"
 import { filesIn } from "../../src/log/segments/SegmentFiles.ts"
 import { SegmentLog } from "../../src/log/segments/SegmentLog.ts"
 import { hardState, noOps, someIdentity, temporaryDirectory } from "../directories.ts"
@@ -47,7 +48,7 @@ describe("segments in a real directory", () => {
             platform.mockReturnValue(name)
             const file = await (await filesIn(directory)).create(name, 4096)
             syncs.mockClear()
-            await file.write(Buffer.from("entry"), 0)
+            await untilDone((done) => file.write(Buffer.from("entry"), 0, done))
             counts.push(syncs.mock.calls.length)
             await file.close()
           }

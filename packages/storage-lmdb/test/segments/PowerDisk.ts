@@ -4,6 +4,7 @@
  *
  * A failed write leaves the disk unchanged, but its data can be read until the power loss.
  */
+import { reportTo } from "../../src/io/Done.ts"
 import type { SegmentFile, SegmentFiles } from "../../src/log/segments/SegmentFiles.ts"
 
 const sectorBytes = 512
@@ -113,23 +114,24 @@ export class PowerDisk {
   }
 
   private file(inode: Inode, run: (operation: Operation) => Promise<void>): SegmentFile {
-    return {
-      write: async (given, position) => {
-        const bytes = Buffer.from(given)
-        extend(inode, position + bytes.length)
-        if (this.isFailing) {
-          if (inode.kept === inode.bytes) inode.kept = Buffer.from(inode.bytes)
+    const write = async (given: Uint8Array, position: number): Promise<void> => {
+      const bytes = Buffer.from(given)
+      extend(inode, position + bytes.length)
+      if (this.isFailing) {
+        if (inode.kept === inode.bytes) inode.kept = Buffer.from(inode.bytes)
+        inode.bytes.set(bytes, position)
+        throw new Error("EIO: i/o error, write")
+      }
+      await run({
+        whole: () => {
           inode.bytes.set(bytes, position)
-          throw new Error("EIO: i/o error, write")
-        }
-        await run({
-          whole: () => {
-            inode.bytes.set(bytes, position)
-            if (inode.kept !== inode.bytes) inode.kept.set(bytes, position)
-          },
-          part: () => this.writePart(inode.kept, bytes, position)
-        })
-      },
+          if (inode.kept !== inode.bytes) inode.kept.set(bytes, position)
+        },
+        part: () => this.writePart(inode.kept, bytes, position)
+      })
+    }
+    return {
+      write: (bytes, position, done) => reportTo(done, write(bytes, position)),
       read: async (position, length) => Buffer.from(inode.bytes.subarray(position, position + length)),
       bytes: async () => inode.bytes.length,
       close: async () => {}

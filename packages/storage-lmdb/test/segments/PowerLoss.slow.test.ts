@@ -42,9 +42,9 @@ const withSlowRenames = (files: SegmentFiles, grows: () => void): SegmentFiles =
   ...files,
   create: async (name, bytes) => {
     const file = await files.create(name, bytes)
-    const write: typeof file.write = (frame, position) => {
+    const write: typeof file.write = (frame, position, done) => {
       if (position >= segmentBytes) grows()
-      return file.write(frame, position)
+      file.write(frame, position, done)
     }
     return { ...file, write }
   },

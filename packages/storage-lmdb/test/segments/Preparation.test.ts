@@ -2,6 +2,7 @@
 import type { LogIndex } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { setImmediate as nextTurn } from "node:timers/promises"
+import { untilDone } from "../../src/io/Done.ts"
 import type { SegmentFiles } from "../../src/log/segments/SegmentFiles.ts"
 import { SegmentLog } from "../../src/log/segments/SegmentLog.ts"
 import { hardState, noOps, someIdentity } from "../directories.ts"
@@ -98,7 +99,8 @@ describe("the preparation of segments", () => {
     for (const missing of [1, 100]) {
       const after = new PowerDisk(drawFrom(1)).start(Number.MAX_SAFE_INTEGER)
       const kept = await file.read(0, await file.bytes() - missing)
-      await (await after.create(disk.files[0]!, kept.length)).write(kept, 0)
+      const cut = await after.create(disk.files[0]!, kept.length)
+      await untilDone((done) => cut.write(kept, 0, done))
       const again = await SegmentLog.open(after, 4096)
       assert.deepStrictEqual(await again.read(1 as LogIndex, whole, whole), noOps(1, 1, log.last - 1))
       await again.close()

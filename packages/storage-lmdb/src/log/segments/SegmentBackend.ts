@@ -3,8 +3,9 @@
  */
 import type { HardState, Identity, LogEntry, LogId, LogIndex, LogSize, Term, TermRun } from "@distkv/core"
 import { StorageFailed } from "@distkv/core"
-import { settlesSoon, watched } from "../../io/CommitWatch.ts"
-import type { DiskFunctions } from "../../io/Disk.ts"
+import { CommitWatch, settlesSoon } from "../../io/CommitWatch.ts"
+import { commitOn, type DiskFunctions } from "../../io/Disk.ts"
+import { type Done, reportTo, untilDone } from "../../io/Done.ts"
 import type { FailStop } from "../../io/Failure.ts"
 import type { LogBackend, LogStep } from "../LogBackend.ts"
 import type { Step } from "./Frame.ts"
@@ -21,11 +22,15 @@ export interface SegmentOptions {
 export class SegmentBackend implements LogBackend {
   private readonly log: SegmentLog
   private readonly options: SegmentOptions
-  private pending: Promise<void> = Promise.resolve()
+  private readonly watch: CommitWatch
+  /** True until the disk has answered, even if the step was given up. */
+  private isWriting = false
+  private afterWrite: (() => void) | null = null
 
   constructor(log: SegmentLog, options: SegmentOptions) {
     this.log = log
     this.options = options
+    this.watch = new CommitWatch("log", options.commitTimeoutMs, options.failStop)
   }
 
   get hardState(): HardState | null {
@@ -68,17 +73,17 @@ export class SegmentBackend implements LogBackend {
   }
 
   claim({ incarnation }: Identity, hardState: HardState): Promise<void> {
-    return this.run(() => this.log.claim(incarnation, hardState))
+    return untilDone((done) => this.run((end) => reportTo(end, this.log.claim(incarnation, hardState)), done))
   }
 
-  commit({ entries, hardState, reset }: LogStep): Promise<void> {
-    return this.write({ hardState, base: reset, reset: reset !== null, entries })
+  commit({ entries, hardState, reset }: LogStep, done: Done): void {
+    this.write({ hardState, base: reset, reset: reset !== null, entries }, done)
   }
 
   async compact(to: LogIndex): Promise<void> {
     const term = this.termUnsafe(to)
     if (term === undefined) throw new StorageFailed({ message: `the log has no entry ${to}; nothing was dropped` })
-    await this.write({ hardState: null, base: { term, index: to }, reset: false, entries: [] })
+    await untilDone((done) => this.write({ hardState: null, base: { term, index: to }, reset: false, entries: [] }, done))
   }
 
   read(from: LogIndex, to: LogIndex, maxBytes: number): Promise<ReadonlyArray<LogEntry>> {
@@ -93,21 +98,33 @@ export class SegmentBackend implements LogBackend {
   async close(): Promise<void> {
     const { abandoned, failStop } = this.options
     // A stuck write would block the close forever. Its file descriptors are closed when the process ends.
-    const close = (): Promise<void> => this.log.close()
-    const closed = this.pending.then(close, close)
+    const closed = new Promise<void>((resolve) => {
+      if (this.isWriting) this.afterWrite = resolve
+      else resolve()
+    }).then(() => {
+      this.watch.stopTimer()
+      return this.log.close()
+    })
     if (failStop.failure === null) await closed
     else if (!await settlesSoon(closed)) abandoned()
   }
 
-  private async write(step: Step): Promise<void> {
-    if (step.entries.length === 0 && step.hardState === null && step.base === null) return
-    await this.run(() => this.log.write(step))
+  private write(step: Step, done: Done): void {
+    if (step.entries.length === 0 && step.hardState === null && step.base === null) done(null)
+    else this.run((end) => this.log.append(step, end), done)
   }
 
-  private run(write: () => Promise<void>): Promise<void> {
-    const { commitTimeoutMs, disk, failStop } = this.options
-    failStop.check()
-    this.pending = disk.commit(write)
-    return watched("log", this.pending, commitTimeoutMs, failStop)
+  private run(write: (end: Done) => void, done: Done): void {
+    const { disk, failStop } = this.options
+    if (failStop.failure !== null) return done(failStop.failure)
+    this.isWriting = true
+    this.watch.begin(done)
+    commitOn(disk, write, this.endWrite)
+  }
+
+  private readonly endWrite: Done = (failure) => {
+    this.isWriting = false
+    this.afterWrite?.()
+    this.watch.end(failure)
   }
 }

@@ -4,11 +4,12 @@ import { fileSystem, holdDirectory, type RetryOptions, type ThreadFile } from "@
 import { constants } from "node:fs"
 import { join } from "node:path"
 import { synchronousWritesFlush } from "../../io/Disk.ts"
+import { type Done, reportTo } from "../../io/Done.ts"
 
 /** An open file. */
 export interface SegmentFile {
-  /** Resolves when the bytes are on stable storage. `bytes` must not change until then. */
-  readonly write: (bytes: Buffer, position: number) => Promise<void>
+  /** Calls `done` when the bytes are on stable storage. `bytes` must not change until then. */
+  readonly write: (bytes: Uint8Array, position: number, done: Done) => void
   /** Returns a copy of up to `length` bytes; fewer at the end of the file. */
   readonly read: (position: number, length: number) => Promise<Buffer>
   readonly bytes: () => Promise<number>
@@ -72,11 +73,9 @@ const openFile = async (path: string): Promise<SegmentFile> => {
   const isSynchronous = synchronousWritesFlush() && constants.O_DSYNC !== undefined
   const file = await fileSystem.open(path, constants.O_RDWR | (isSynchronous ? constants.O_DSYNC : 0), ownerOnly)
   return {
-    write: async (bytes, position) => {
-      for (let done = 0; done < bytes.length;) {
-        done += (await file.write(bytes, done, bytes.length - done, position + done)).bytesWritten
-      }
-      if (!isSynchronous) await file.datasync()
+    write: (bytes, position, done) => {
+      if (isSynchronous) file.writeAll(bytes, position, done)
+      else file.writeAll(bytes, position, (failure) => failure === null ? reportTo(done, file.datasync()) : done(failure))
     },
     read: (position, length) => readAll(file, position, length),
     bytes: async () => (await file.stat()).size,

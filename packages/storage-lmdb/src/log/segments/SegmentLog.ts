@@ -19,6 +19,7 @@ import {
   type TermRun
 } from "@distkv/core"
 import { untrustedData } from "@distkv/core/internal"
+import { type Done, toError, untilDone } from "../../io/Done.ts"
 import { frameSize, putFrame, readEntries, readHead, type Step } from "./Frame.ts"
 import type { OpenSegment } from "./OpenSegment.ts"
 import { readFrames } from "./readFrames.ts"
@@ -122,20 +123,16 @@ export class SegmentLog {
     await this.write({ hardState, base: null, reset: false, entries: [] })
   }
 
-  /** Resolves when the step is durable. Calls must not overlap, or follow a failure. */
-  async write(step: Step): Promise<void> {
-    const { owner } = this
-    if (owner === null) throw new StorageFailed({ message: "the log has no owner yet; nothing was written" })
-    const segment = await this.segmentFor(step)
-    const isFirst = this.at === segmentHeadBytes
-    const whole = isFirst ? this.withState(step) : step
-    const size = frameSize(whole)
-    if (this.buffer.length < size) this.buffer = Buffer.allocUnsafeSlow(2 * size)
-    putFrame(this.buffer, 0, whole, { sequence: this.sequence, incarnation: owner, seed: segment.head.seed })
-    await segment.file.write(this.buffer.subarray(0, size), this.at)
-    if (this.buffer.length > keptBufferBytes) this.buffer = Buffer.allocUnsafeSlow(64 * 1024)
-    segment.bytes = Math.max(segment.bytes, this.at + size)
-    this.apply(step, segment, size)
+  /** `append` as a promise. */
+  write(step: Step): Promise<void> {
+    return untilDone((done) => this.append(step, done))
+  }
+
+  /** Calls `done` when the step is durable. Calls must not overlap, or follow a failure. */
+  append(step: Step, done: Done): void {
+    if (this.owner === null) done(new StorageFailed({ message: "the log has no owner yet; nothing was written" }))
+    else if (this.hasRoom(step)) this.writeFrame(step, done)
+    else this.advance().then(() => this.writeFrame(step, done), (cause: unknown) => done(toError(cause)))
   }
 
   /**
@@ -184,19 +181,42 @@ export class SegmentLog {
     return freed.length > keptSpares || (freed[0]?.head.number ?? Infinity) <= this.lastObsolete
   }
 
-  /** The segment for the step: the current one, or the next one if that is full. */
-  private async segmentFor(step: Step): Promise<OpenSegment> {
+  private hasRoom(step: Step): boolean {
     const present = this.segments[this.current]
-    if (present !== undefined) {
-      if (this.at === segmentHeadBytes || this.at + frameSize(step) <= this.endOf(present)) return present
+    return present !== undefined && (this.at === segmentHeadBytes || this.at + frameSize(step) <= this.endOf(present))
+  }
+
+  private writeFrame(step: Step, done: Done): void {
+    const segment = this.segments[this.current]!
+    let frame: Uint8Array
+    try {
+      frame = this.encode(this.at === segmentHeadBytes ? this.withState(step) : step, segment)
+    } catch (cause) {
+      return done(toError(cause))
     }
+    segment.file.write(frame, this.at, (failure) => {
+      if (failure === null) this.apply(step, segment, frame.length)
+      done(failure)
+    })
+  }
+
+  private encode(step: Step, { head: { seed } }: OpenSegment): Uint8Array {
+    const size = frameSize(step)
+    const buffer = this.buffer.length < size ? Buffer.allocUnsafeSlow(2 * size) : this.buffer
+    if (buffer.length <= keptBufferBytes) this.buffer = buffer
+    putFrame(buffer, 0, step, { sequence: this.sequence, incarnation: this.owner!, seed })
+    return buffer.subarray(0, size)
+  }
+
+  /** Continues in the next segment, unless there can be none for now and the full one may grow. */
+  private async advance(): Promise<void> {
     if (!this.hasNext) {
       this.isAwaited = true
       this.prepare()
       try {
         await this.making
       } catch (cause) {
-        if (present !== undefined && mayOutgrow(this.at, cause)) return present
+        if (this.segments[this.current] !== undefined && mayOutgrow(this.at, cause)) return
         throw cause
       } finally {
         this.isAwaited = false
@@ -205,7 +225,6 @@ export class SegmentLog {
     this.current++
     this.at = segmentHeadBytes
     this.prepare()
-    return this.segments[this.current]!
   }
 
   /**
@@ -225,6 +244,7 @@ export class SegmentLog {
     const { base, entries, hardState, reset } = step
     const at = this.at
     this.at += size
+    segment.bytes = Math.max(segment.bytes, this.at)
     this.sequence++
     if (hardState !== null) this.latest = hardState
     if (base !== null) {
@@ -234,7 +254,7 @@ export class SegmentLog {
     const first = entries[0]?.index
     if (first !== undefined) {
       const last = first + entries.length - 1
-      this.spans.add({ segment, at, bytes: size, first, last }, entries.map(({ term }) => term))
+      this.spans.add({ segment, at, bytes: size, first, last }, entries)
     }
     if (base !== null) this.free()
   }

@@ -11,8 +11,9 @@
  * A removed segment may come back, as where directories cannot be synced, and is then followed by a gap. The segments
  * before a gap are obsolete if those after it show that they hold every entry above the base. Any other gap is damage.
  */
-import { type HardState, type Incarnation, logStart, type Term } from "@distkv/core"
+import { type HardState, type Incarnation, type LogEntry, logStart } from "@distkv/core"
 import { untrustedData } from "@distkv/core/internal"
+import { untilDone } from "../../io/Done.ts"
 import { newerFormat } from "../../io/Failure.ts"
 import { type FrameHead, frameVersion, laterFrame, readEntries, readHead } from "./Frame.ts"
 import type { OpenSegment } from "./OpenSegment.ts"
@@ -92,7 +93,7 @@ class Reader {
       if (head === null) break
       const entries = readEntries(bytes, at, head)
       if (typeof entries === "string") break
-      this.apply(segment, at, head, entries.map(({ term }) => term))
+      this.apply(segment, at, head, entries)
       this.last = { file: segment.file, at, frame: bytes.subarray(at, at + head.bytes) }
       at += head.bytes
       this.current = place
@@ -127,7 +128,8 @@ class Reader {
 
   /** Writes the bytes that were checked, because another read might return different ones. */
   async writeLast(): Promise<void> {
-    if (this.last !== null) await this.last.file.write(this.last.frame, this.last.at)
+    const { last } = this
+    if (last !== null) await untilDone((done) => last.file.write(last.frame, last.at, done))
   }
 
   /** The header of the next frame, at `at`; null if there is none. */
@@ -160,7 +162,7 @@ class Reader {
     segment: OpenSegment,
     at: number,
     head: FrameHead,
-    terms: ReadonlyArray<Term>
+    entries: ReadonlyArray<LogEntry>
   ): void {
     const { base, bytes, count, first, hardState, incarnation, reset, sequence } = head
     if (this.incarnation !== null && incarnation !== this.incarnation && this.hasAcknowledged) {
@@ -181,7 +183,7 @@ class Reader {
     if (spans.last > spans.base.index && first > spans.last + 1) {
       throw damaged(`index ${spans.last} is followed by ${first} in ${segment.name}`)
     }
-    spans.add({ segment, at, bytes, first, last: first + count - 1 }, terms)
+    spans.add({ segment, at, bytes, first, last: first + count - 1 }, entries)
   }
 }
 

@@ -5,6 +5,7 @@
  * open, all are left for later, so that no step waits for that program.
  */
 import { isInUse, type RetryOptions } from "@distkv/files/internal"
+import { untilDone } from "../../io/Done.ts"
 import { describeCause } from "../../io/Failure.ts"
 import type { OpenSegment } from "./OpenSegment.ts"
 import { encodeHead, newHead, segmentHeadBytes, segmentName } from "./Segment.ts"
@@ -40,7 +41,8 @@ export class SegmentSupply {
       const spare = mayReuse ? await this.takeSpare() : undefined
       const file = spare ?? await files.create(unfinished, bytes).catch(markShortage)
       this.unnamed = { head: newHead(number), name: segmentName(number), file, bytes }
-      await file.write(encodeHead(this.unnamed.head), 0)
+      const head = encodeHead(this.unnamed.head)
+      await untilDone((done) => file.write(head, 0, done))
     }
     const segment = this.unnamed
     try {

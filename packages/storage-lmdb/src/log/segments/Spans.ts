@@ -32,7 +32,8 @@ export class Spans {
   }
 
   get last(): LogIndex {
-    return (this.spans.at(-1)?.last ?? this.base.index) as LogIndex
+    const { spans } = this
+    return spans.length === 0 ? this.base.index : spans[spans.length - 1]!.last as LogIndex
   }
 
   /** The first index in a frame. During recovery it may be beyond the base, if earlier frames were removed. */
@@ -65,17 +66,15 @@ export class Spans {
     return sizes
   }
 
-  /**
-   * Adds a frame's entries, replacing all entries from its first index on. `terms` are those of the entries, in order.
-   */
-  add(span: Span, terms: Iterable<Term>): void {
+  /** Adds a frame's entries, replacing all entries from its first index on. */
+  add(span: Span, entries: ReadonlyArray<{ readonly term: Term }>): void {
     const { first } = span
-    this.truncate(first)
+    if (first <= this.last) this.truncate(first)
     this.spans.push(span)
-    let index = first
-    for (const term of terms) {
-      if (this.runs.at(-1)?.term !== term) this.runs.push({ term, first: index })
-      index++
+    const { runs } = this
+    for (let i = 0; i < entries.length; i++) {
+      const { term } = entries[i]!
+      if (runs.length === 0 || runs[runs.length - 1]!.term !== term) runs.push({ term, first: first + i })
     }
   }
 

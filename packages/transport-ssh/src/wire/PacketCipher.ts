@@ -8,9 +8,9 @@
  * None of this is part of ssh2's public interface. If ssh2's internals differ from the pinned version, or its native
  * addon is in use, nothing is replaced.
  */
-import { createCipheriv, createSecretKey, type KeyObject, randomFillSync } from "node:crypto"
+import { type CipherGCM, createCipheriv, createSecretKey, randomFillSync } from "node:crypto"
 import { Writable } from "node:stream"
-import { blockBytes, type GcmAlgorithm, increment, lengthBytes, tagBytes } from "./Gcm.ts"
+import { blockBytes, type GcmAlgorithm, lengthBytes, prepareCiphers, tagBytes } from "./Gcm.ts"
 import { PacketDecipher, type Receiver } from "./PacketDecipher.ts"
 import { largePacketBytes } from "./SshWire.ts"
 
@@ -54,9 +54,7 @@ interface Sender {
 export class PacketCipher {
   outSeqno: number
   private readonly write: (bytes: Buffer) => void
-  private readonly algorithm: GcmAlgorithm
-  private readonly key: KeyObject
-  private readonly nonce: Buffer
+  private readonly nextCipher: () => CipherGCM
   private readonly socket: Writable
   private dead = false
 
@@ -64,9 +62,8 @@ export class PacketCipher {
     this.socket = socket
     this.outSeqno = sender.outSeqno
     this.write = sender._onWrite
-    this.algorithm = sender._encSSLName
-    this.key = createSecretKey(sender._encKey)
-    this.nonce = sender._encIV
+    const [algorithm, key] = [sender._encSSLName, createSecretKey(sender._encKey)]
+    this.nextCipher = prepareCiphers(sender._encIV, (nonce) => createCipheriv(algorithm, key, nonce))
   }
 
   free(): void {
@@ -91,13 +88,12 @@ export class PacketCipher {
   /** Encrypts and writes a packet. Its length is authenticated but not encrypted. */
   encrypt(packet: Buffer): void {
     if (this.dead) return
-    const cipher = createCipheriv(this.algorithm, this.key, this.nonce)
+    const cipher = this.nextCipher()
     const length = packet.subarray(0, lengthBytes)
     cipher.setAAD(length)
     const blocks = cipher.update(packet.subarray(lengthBytes))
     cipher.final()
     const tag = cipher.getAuthTag()
-    increment(this.nonce)
     this.outSeqno = (this.outSeqno + 1) >>> 0
     if (packet.length < leastInPieces) return this.write(Buffer.concat([length, blocks, tag], packet.length + tagBytes))
     this.socket.cork()

@@ -2,8 +2,8 @@
  * Replaces the method with which ssh2 decrypts packets, so that they may be larger than its 35,000 bytes. A packet
  * that arrives in pieces is gathered first, and then decrypted in one call.
  */
-import { createDecipheriv, createSecretKey, type KeyObject } from "node:crypto"
-import { blockBytes, type GcmAlgorithm, increment, lengthBytes, tagBytes } from "./Gcm.ts"
+import { createDecipheriv, createSecretKey, type DecipherGCM } from "node:crypto"
+import { blockBytes, type GcmAlgorithm, lengthBytes, prepareCiphers, tagBytes } from "./Gcm.ts"
 
 /** The fields of ssh2's receiver for AES in Galois/Counter Mode. */
 export interface Receiver {
@@ -19,7 +19,7 @@ export interface Receiver {
 
 export class PacketDecipher {
   private readonly receiver: Receiver
-  private readonly key: KeyObject
+  private readonly nextDecipher: () => DecipherGCM
   private readonly maxBytes: () => number
   /** The start of an incomplete packet. */
   private gathered = Buffer.allocUnsafeSlow(lengthBytes)
@@ -28,7 +28,8 @@ export class PacketDecipher {
   /** `maxBytes` returns the largest size of a packet with its length and tag. */
   constructor(receiver: Receiver, maxBytes: () => number) {
     this.receiver = receiver
-    this.key = createSecretKey(receiver._decipherKey)
+    const [algorithm, key] = [receiver._decipherSSLName, createSecretKey(receiver._decipherKey)]
+    this.nextDecipher = prepareCiphers(receiver._decipherIV, (nonce) => createDecipheriv(algorithm, key, nonce))
     this.maxBytes = maxBytes
   }
 
@@ -77,13 +78,12 @@ export class PacketDecipher {
   private open(bytes: Buffer, at: number, size: number): Buffer {
     const { receiver } = this
     const tagAt = at + size - tagBytes
-    const decipher = createDecipheriv(receiver._decipherSSLName, this.key, receiver._decipherIV)
+    const decipher = this.nextDecipher()
     decipher.setAAD(bytes.subarray(at, at + lengthBytes))
     decipher.setAuthTag(bytes.subarray(tagAt, tagAt + tagBytes))
     const packet = decipher.update(bytes.subarray(at + lengthBytes, tagAt))
     decipher.final()
     receiver.inSeqno = (receiver.inSeqno + 1) >>> 0
-    increment(receiver._decipherIV)
     const padded = packet[0]!
     if (padded >= packet.length) throw new Error("Bad padding length")
     return packet.subarray(1, packet.length - padded)

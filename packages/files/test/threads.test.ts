@@ -1,7 +1,8 @@
-import { fileSystem, readFileStart } from "@distkv/files/internal"
+import { fileSystem, readFileStart, type ThreadFile } from "@distkv/files/internal"
 import { randomBytes } from "node:crypto"
 import * as fs from "node:fs"
 import { join } from "node:path"
+import { setImmediate as nextTurn } from "node:timers/promises"
 import { assert, expect, it, onTestFinished, vi } from "vitest"
 import { FileThread } from "../src/threads/FileThread.ts"
 import { FileThreads } from "../src/threads/FileThreads.ts"
@@ -62,6 +63,43 @@ it("tells how much of a very large write was written", async () => {
   await file.close()
   assert.isTrue(fs.readFileSync(path).equals(bytes))
   assert.deepStrictEqual(await readFileStart(path, 10), bytes.subarray(0, 10))
+})
+
+const writeAll = (file: ThreadFile, bytes: Uint8Array, position: number): Promise<Error | null> =>
+  new Promise((resolve) => file.writeAll(bytes, position, resolve))
+
+it("writes all of a very large write, and reports a refused one", async () => {
+  const path = join(await temporaryFolder(), "a")
+  const [file, bytes] = [await fileSystem.open(path, "w"), randomBytes(17 * 1024 * 1024)]
+  assert.isNull(await writeAll(file, bytes, 3))
+  await file.close()
+  assert.isTrue(fs.readFileSync(path).subarray(3).equals(bytes))
+  const readOnly = await fileSystem.open(path, "r")
+  assert.instanceOf(await writeAll(readOnly, Buffer.from("a"), 0), Error)
+  await readOnly.close()
+})
+
+it("closes a file after a write without a promise, and refuses the next", async () => {
+  const path = join(await temporaryFolder(), "a")
+  const file = await fileSystem.open(path, "w")
+  const submit = vi.spyOn(FileThreads.prototype, "submit").mockImplementationOnce(() => undefined)
+  onTestFinished(() => submit.mockRestore())
+  const [written, closed] = [writeAll(file, Buffer.from("a"), 0), file.close()]
+  await nextTurn()
+  assert.lengthOf(submit.mock.calls, 1)
+  submit.mock.calls[0]![0].resolve(1)
+  assert.isNull(await written)
+  await closed
+  assert.strictEqual((await writeAll(file, Buffer.from("b"), 0))?.message, "file closed")
+})
+
+it("answers a call without a promise with its result if no thread can start", async () => {
+  const threads = new FileThreads(() => Promise.reject(new Error("no thread")))
+  const request = { name: "realpath", args: [import.meta.dirname] }
+  const answers = await new Promise((resolve, reject) =>
+    threads.submit({ request, resolve: (answer) => resolve([answer]), reject })
+  )
+  assert.deepStrictEqual(answers, [fs.realpathSync.native(import.meta.dirname)])
 })
 
 it("closes a file after its calls, and never writes to the next owner of its descriptor", async () => {

@@ -9,10 +9,13 @@ export class FrameReader {
   /** The current maximum size of a frame. */
   limit: number
   private readonly onFrame: (kind: number, body: Uint8Array) => boolean
-  private pieces: Array<Buffer> = []
+  /** How many of the five bytes before the body have arrived. */
+  private headBytes = 0
+  private length = 0
+  private kind = 0
+  /** The start of a body that arrives in pieces. */
+  private pieces: Array<Uint8Array> = []
   private held = 0
-  /** The length of the frame being received; -1 until its length has been read. */
-  private wanted = -1
 
   /** `onFrame` returns false to stop reading. */
   constructor(limit: number, onFrame: (kind: number, body: Uint8Array) => boolean) {
@@ -22,38 +25,37 @@ export class FrameReader {
 
   /** Processes received bytes. Returns the reason if they violate the format, after which nothing more may be read. */
   push(chunk: Buffer): string | null {
-    this.pieces.push(chunk)
-    this.held += chunk.length
-    while (true) {
-      if (this.wanted < 0) {
-        if (this.held < 4) return null
-        this.wanted = this.take(4).readUInt32BE(0)
-        if (this.wanted === 0) return "an empty frame"
-        if (this.wanted > this.limit) return `a frame of ${this.wanted} bytes, more than the maximum of ${this.limit}`
+    const end = chunk.length
+    for (let at = 0; at < end;) {
+      if (this.headBytes < 4) {
+        this.length = this.length * 256 + chunk[at++]!
+        if (++this.headBytes < 4) continue
+        if (this.length === 0) return "an empty frame"
+        if (this.length > this.limit) return `a frame of ${this.length} bytes, more than the maximum of ${this.limit}`
+        continue
       }
-      if (this.held < this.wanted) return null
-      // The kind of a large frame arrives with the length, in another piece than the body.
-      const kind = this.take(1)[0] ?? 0
-      const body = this.take(this.wanted - 1)
-      this.wanted = -1
-      if (!this.onFrame(kind, body)) return null
+      if (this.headBytes === 4) {
+        this.kind = chunk[at++]!
+        this.headBytes++
+      }
+      const missing = this.length - 1 - this.held
+      if (missing > end - at) {
+        if (at < end) this.pieces.push(chunk.subarray(at))
+        this.held += end - at
+        return null
+      }
+      if (!this.onFrame(this.kind, this.complete(chunk.subarray(at, at += missing)))) return null
     }
+    return null
   }
 
-  /** Removes and returns the next `length` bytes, which must have arrived. */
-  private take(length: number): Buffer {
-    this.held -= length
-    const first = this.pieces[0] ?? Buffer.alloc(0)
-    if (first.length > length) {
-      this.pieces[0] = first.subarray(length)
-      return first.subarray(0, length)
-    }
-    if (first.length === length) {
-      this.pieces.shift()
-      return first
-    }
-    const all = Buffer.concat(this.pieces)
-    this.pieces = all.length > length ? [all.subarray(length)] : []
-    return all.subarray(0, length)
+  /** Returns the body that ends with this piece, and begins the next frame. */
+  private complete(last: Buffer): Buffer {
+    this.headBytes = this.length = 0
+    if (this.held === 0) return last
+    const body = Buffer.concat([...this.pieces, last])
+    this.pieces = []
+    this.held = 0
+    return body
   }
 }

@@ -4,11 +4,13 @@
  * copying it would cost more than a packet. Nothing is written while the peer's window is closed.
  */
 import type { Duplex } from "node:stream"
+import { emitAtOnce } from "./emitAtOnce.ts"
 import { FrameReader } from "./FrameReader.ts"
 import { largePacketBytes, maxHelloBytes } from "./SshWire.ts"
+import { putU32 } from "./U32.ts"
 
 /** The maximum size of an ssh2 packet, in bytes. */
-const packetBytes = 32 * 1024
+export const packetBytes = 32 * 1024
 
 /** If a peer announces smaller packets, ssh2 would send thousands of them for one message. */
 const minPacketBytes = 1024
@@ -18,6 +20,14 @@ export const takesPackets = (channel: object): boolean => {
   const outgoing: unknown = Reflect.get(channel, "outgoing")
   const size: unknown = typeof outgoing === "object" && outgoing !== null ? Reflect.get(outgoing, "packetSize") : null
   return typeof size === "number" && size >= minPacketBytes
+}
+
+/** The length and the kind. */
+const headBytes = 5
+
+interface Frame {
+  readonly kind: number
+  readonly body: Uint8Array
 }
 
 export interface LaneEvents {
@@ -35,7 +45,7 @@ export class Lane {
   readonly reader: FrameReader
   private channel: Duplex | null = null
   private readonly events: LaneEvents
-  private chunks: Array<Uint8Array> = []
+  private frames: Array<Frame> = []
   private queued = 0
   private blocked = false
 
@@ -53,8 +63,14 @@ export class Lane {
     return this.queued + (this.channel?.writableLength ?? 0)
   }
 
+  /** Number of bytes waiting for `flush`. */
+  get unflushed(): number {
+    return this.queued
+  }
+
   attach(channel: Duplex): void {
     this.channel = channel
+    emitAtOnce(channel)
     channel.on("data", (chunk: Buffer) => {
       const flaw = this.reader.push(chunk)
       if (flaw !== null) this.events.broken(flaw, true)
@@ -75,41 +91,48 @@ export class Lane {
   }
 
   push(kind: number, body: Uint8Array): void {
-    const header = Buffer.allocUnsafe(5)
-    header.writeUInt32BE(body.length + 1, 0)
-    header[4] = kind
-    this.chunks.push(header, body)
-    this.queued += 5 + body.length
+    this.frames.push({ kind, body })
+    this.queued += headBytes + body.length
   }
 
   flush(): void {
-    if (this.channel === null || this.blocked || this.queued === 0) return
-    const { channel, chunks, queued } = this
-    this.chunks = []
+    const { channel, frames, queued } = this
+    if (queued === 0 || channel === null || this.blocked) return
+    this.frames = []
     this.queued = 0
-    if (queued < packetBytes) this.blocked = !channel.write(Buffer.concat(chunks, queued))
-    else for (const bytes of joined(chunks)) this.blocked = !channel.write(bytes)
+    let from = 0
+    let bytes = 0
+    for (let to = 1; to <= frames.length; to++) {
+      const { body } = frames[to - 1]!
+      const isLarge = body.length >= packetBytes
+      bytes += isLarge ? headBytes : headBytes + body.length
+      if (!isLarge && to < frames.length) continue
+      this.blocked = !channel.write(join(frames, from, to, bytes))
+      if (isLarge) this.blocked = !channel.write(body)
+      from = to
+      bytes = 0
+    }
   }
 
   /** Discards all waiting frames and stops writing. */
   drop(): void {
-    this.chunks = []
+    this.frames = []
     this.queued = 0
     this.channel?.resume()
     this.channel = null
   }
 }
 
-/** Joins consecutive small chunks. */
-const joined = (chunks: ReadonlyArray<Uint8Array>): ReadonlyArray<Uint8Array> => {
-  const all: Array<Uint8Array> = []
-  let from = 0
-  for (let i = 0; i <= chunks.length; i++) {
-    const chunk = chunks[i]
-    if (chunk !== undefined && chunk.length < packetBytes) continue
-    if (i > from) all.push(Buffer.concat(chunks.slice(from, i)))
-    if (chunk !== undefined) all.push(chunk)
-    from = i + 1
+/** The first `bytes` of these frames, which is all of them, or all but the last body. */
+const join = (frames: ReadonlyArray<Frame>, from: number, to: number, bytes: number): Buffer => {
+  const joined = Buffer.allocUnsafe(bytes)
+  for (let i = from, at = 0; i < to; i++) {
+    const { body, kind } = frames[i]!
+    putU32(joined, at, body.length + 1)
+    joined[at + 4] = kind
+    at += headBytes
+    if (at < bytes) joined.set(body, at)
+    at += body.length
   }
-  return all
+  return joined
 }

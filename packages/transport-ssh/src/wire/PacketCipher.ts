@@ -13,6 +13,7 @@ import { Writable } from "node:stream"
 import { blockBytes, type GcmAlgorithm, lengthBytes, prepareCiphers, tagBytes } from "./Gcm.ts"
 import { PacketDecipher, type Receiver } from "./PacketDecipher.ts"
 import { largePacketBytes } from "./SshWire.ts"
+import { putU32 } from "./U32.ts"
 
 const minPadding = 4
 /** The largest packet that every implementation takes (RFC 4253, section 6.1). */
@@ -21,22 +22,26 @@ const maxPacketBytes = largePacketBytes + 1024
 /** From this size on, a further copy of a packet costs more than writing it in three pieces. */
 const leastInPieces = 8192
 
+const randomBytes = 4096
+
 /** A buffer of random bytes for paddings. Each byte is used once. */
 class Padding {
-  private readonly bytes = Buffer.allocUnsafeSlow(4096)
-  private at = this.bytes.length
+  private readonly bytes = Buffer.allocUnsafeSlow(randomBytes)
+  private at = randomBytes
 
   put(packet: Buffer, at: number, length: number): void {
-    if (this.at + length > this.bytes.length) {
+    if (this.at + length > randomBytes) {
       randomFillSync(this.bytes)
       this.at = 0
     }
-    packet.set(this.bytes.subarray(this.at, this.at + length), at)
-    this.at += length
+    for (let i = 0; i < length; i++) packet[at + i] = this.bytes[this.at++]!
   }
 }
 
 const padding = new Padding()
+
+/** The length of the packet that is being encrypted. */
+const lengthField = Buffer.alloc(lengthBytes)
 
 /** The memory of every larger packet before its encryption, which follows its allocation at once. */
 let staging: Buffer | undefined
@@ -79,7 +84,7 @@ export class PacketCipher {
     const packet = size < leastInPieces || size > maxPacketBytes
       ? Buffer.allocUnsafe(size)
       : (staging ??= Buffer.allocUnsafeSlow(maxPacketBytes)).subarray(0, size)
-    packet.writeUInt32BE(length, 0)
+    putU32(packet, 0, length)
     packet[lengthBytes] = padded
     padding.put(packet, lengthBytes + 1 + payloadLength, padded)
     return packet
@@ -88,16 +93,25 @@ export class PacketCipher {
   /** Encrypts and writes a packet. Its length is authenticated but not encrypted. */
   encrypt(packet: Buffer): void {
     if (this.dead) return
+    const { buffer, byteOffset, length: size } = packet
     const cipher = this.nextCipher()
-    const length = packet.subarray(0, lengthBytes)
-    cipher.setAAD(length)
-    const blocks = cipher.update(packet.subarray(lengthBytes))
+    putU32(lengthField, 0, size - lengthBytes)
+    cipher.setAAD(lengthField)
+    const blocks = cipher.update(new Uint8Array(buffer, byteOffset + lengthBytes, size - lengthBytes))
     cipher.final()
     const tag = cipher.getAuthTag()
     this.outSeqno = (this.outSeqno + 1) >>> 0
-    if (packet.length < leastInPieces) return this.write(Buffer.concat([length, blocks, tag], packet.length + tagBytes))
+    if (size >= leastInPieces) return this.writePieces([Buffer.from(lengthField), blocks, tag])
+    const sealed = Buffer.allocUnsafe(size + tagBytes)
+    putU32(sealed, 0, size - lengthBytes)
+    sealed.set(blocks, lengthBytes)
+    sealed.set(tag, size)
+    this.write(sealed)
+  }
+
+  private writePieces(pieces: ReadonlyArray<Buffer>): void {
     this.socket.cork()
-    for (const piece of [Buffer.from(length), blocks, tag]) this.write(piece)
+    for (const piece of pieces) this.write(piece)
     this.socket.uncork()
   }
 }

@@ -4,6 +4,7 @@
  */
 import { createDecipheriv, createSecretKey, type DecipherGCM } from "node:crypto"
 import { blockBytes, type GcmAlgorithm, lengthBytes, prepareCiphers, tagBytes } from "./Gcm.ts"
+import { getU32 } from "./U32.ts"
 
 /** The fields of ssh2's receiver for AES in Galois/Counter Mode. */
 export interface Receiver {
@@ -55,7 +56,7 @@ export class PacketDecipher {
 
   /** The size of the packet at `at`, with its length and tag. */
   private readSize(bytes: Buffer, at: number): number {
-    const length = bytes.readUInt32BE(at)
+    const length = getU32(bytes, at)
     const size = lengthBytes + length + tagBytes
     if (size > this.maxBytes() || length < blockBytes || length % blockBytes !== 0) throw new Error("Bad packet length")
     return size
@@ -77,11 +78,12 @@ export class PacketDecipher {
   /** Checks and decrypts a whole packet, and returns its payload. */
   private open(bytes: Buffer, at: number, size: number): Buffer {
     const { receiver } = this
-    const tagAt = at + size - tagBytes
+    const { buffer } = bytes
+    const start = bytes.byteOffset + at
     const decipher = this.nextDecipher()
-    decipher.setAAD(bytes.subarray(at, at + lengthBytes))
-    decipher.setAuthTag(bytes.subarray(tagAt, tagAt + tagBytes))
-    const packet = decipher.update(bytes.subarray(at + lengthBytes, tagAt))
+    decipher.setAAD(new Uint8Array(buffer, start, lengthBytes))
+    decipher.setAuthTag(new Uint8Array(buffer, start + size - tagBytes, tagBytes))
+    const packet = decipher.update(new Uint8Array(buffer, start + lengthBytes, size - lengthBytes - tagBytes))
     decipher.final()
     receiver.inSeqno = (receiver.inSeqno + 1) >>> 0
     const padded = packet[0]!

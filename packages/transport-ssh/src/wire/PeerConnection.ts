@@ -20,8 +20,9 @@ import type { Socket } from "node:net"
 import type { Duplex } from "node:stream"
 import { sourceAddress } from "../accepting/LoginLimiter.ts"
 import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
+import { emitAtOnce } from "./emitAtOnce.ts"
 import { decodeHello, encodeHello, type Hello, pickLatestHello, type Purpose } from "./Hello.ts"
-import { Lane, takesPackets } from "./Lane.ts"
+import { Lane, packetBytes, takesPackets } from "./Lane.ts"
 import { Pings } from "./Pings.ts"
 import { frameKind, type LaneName, largePackets, maxFrameBytes } from "./SshWire.ts"
 
@@ -92,6 +93,7 @@ export class PeerConnection {
       bulk: this.makeLane("bulk"),
       service: this.makeLane("service")
     }
+    emitAtOnce(end.socket)
     end.socket.once("close", () => this.fail("the connection was lost"))
   }
 
@@ -136,12 +138,22 @@ export class PeerConnection {
   /** Sends the queued frames, with one write per lane. */
   flush(): void {
     if (this.closed) return
+    const { bulk, control, raft } = this.lanes
+    if (control.unflushed + bulk.unflushed === 0) return this.flushLane(raft)
     const { socket } = this.end
     socket.cork()
-    this.lanes.raft.flush()
-    this.lanes.control.flush()
-    this.lanes.bulk.flush()
+    raft.flush()
+    control.flush()
+    bulk.flush()
     socket.uncork()
+  }
+
+  /** Several packets leave in one system call. A single one needs no cork for that. */
+  private flushLane(lane: Lane): void {
+    if (lane.unflushed < packetBytes) return lane.flush()
+    this.end.socket.cork()
+    lane.flush()
+    this.end.socket.uncork()
   }
 
   /** Sends a new hello on all lanes, because this node's cluster or address has changed. */
@@ -296,10 +308,8 @@ export class PeerConnection {
   /** These frames do not count as `buffered`, so they never make a message of Raft drop. */
   private sendToService(frame: Uint8Array): void {
     if (this.closed) return
-    this.end.socket.cork()
     this.push("service", frame)
-    this.lanes.service.flush()
-    this.end.socket.uncork()
+    this.flushLane(this.lanes.service)
   }
 
   private takeMessage(name: LaneName, body: Uint8Array): void {

@@ -30,7 +30,7 @@
 import type { HardState, Incarnation, LogEntry, LogId, LogIndex, NodeId, Term } from "@distkv/core"
 import { entryAt, flawOfRecord } from "@distkv/core"
 import { crc32 } from "node:zlib"
-import { getU64, putU64 } from "../../io/U64.ts"
+import { getU64, putU32, putU64 } from "../../io/U64.ts"
 
 /** Changes that become durable together. */
 export interface Step {
@@ -87,20 +87,25 @@ export const frameSize = ({ entries }: Step): number => {
 
 const align = (size: number): number => Math.ceil(size / frameAlignment) * frameAlignment
 
+/** For a few bytes, a loop is faster than `fill`. */
+const clear = (bytes: Uint8Array, from: number, to: number): void => {
+  for (let at = from; at < to; at++) bytes[at] = 0
+}
+
 /** Writes the frame at `at`, padding included, and returns its end. */
 export const putFrame = (into: Buffer, at: number, step: Step, stamp: FrameStamp): number => {
   const { incarnation, seed, sequence } = stamp
   const { base, entries, hardState, reset } = step
   const headEnd = at + fixedBytes + entries.length * rowBytes
-  into.fill(0, at, at + fixedBytes)
-  into.writeUInt32LE(magic, at + 4)
+  clear(into, at, at + fixedBytes)
+  putU32(into, at + 4, magic)
   into[at + 8] = frameVersion
   into[at + 9] = (hardState === null ? 0 : hasHardState) | (base === null ? 0 : hasBase) | (reset ? isReset : 0)
   into[at + 10] = hardState?.votedFor?.length ?? 0
-  into.writeUInt32LE(entries.length, at + 12)
+  putU32(into, at + 12, entries.length)
   putU64(into, at + 16, sequence)
   putU64(into, at + 24, entries[0]?.index ?? 0)
-  into.write(incarnation, at + 40, "latin1")
+  for (let i = 0; i < incarnation.length; i++) into[at + 40 + i] = incarnation.charCodeAt(i)
   if (hardState !== null) {
     putU64(into, at + 72, hardState.term)
     into.write(hardState.votedFor ?? "", at + 96, "latin1")
@@ -113,17 +118,17 @@ export const putFrame = (into: Buffer, at: number, step: Step, stamp: FrameStamp
   let end = headEnd
   for (let i = 0; i < entries.length; i++) {
     const { record } = entries[i]!
-    into.writeUInt32LE(record.length, row)
+    putU32(into, row, record.length)
     // The record's first four bytes are its checksum.
+    for (let k = 0; k < 4; k++) into[row + 4 + k] = record[k]!
     into.set(record, end)
-    into.copyWithin(row + 4, end, end + 4)
     row += rowBytes
     end += record.length
   }
   putU64(into, at + 32, end - headEnd)
-  into.writeUInt32LE(crc32(into.subarray(at + 4, headEnd), seed), at)
+  putU32(into, at, crc32(into.subarray(at + 4, headEnd), seed))
   const padded = at + align(end - at)
-  into.fill(0, end, padded)
+  clear(into, end, padded)
   return padded
 }
 

@@ -18,7 +18,6 @@ import type {
 } from "@distkv/core"
 import { metaOfSnapshot, type SnapshotUnwritten, StorageFailed } from "@distkv/core"
 import type { Effect, Scope } from "effect"
-import type { Transaction } from "lmdb"
 import { buildIndex } from "./expiry/IndexBuild.ts"
 import { IndexReader } from "./expiry/IndexReader.ts"
 import type { FailStop } from "./io/Failure.ts"
@@ -33,6 +32,7 @@ import { type Prepared, receiveSnapshot } from "./snapshots/SnapshotReceipt.ts"
 import { StateViews, type View } from "./snapshots/StateViews.ts"
 import type { Volume } from "./space/Volume.ts"
 import { CheckpointBatch } from "./tables/CheckpointBatch.ts"
+import type { ViewOptions } from "./tables/HistoryReader.ts"
 import { sweepAlone } from "./tables/HistorySweep.ts"
 import { PastRows } from "./tables/PastRows.ts"
 import { countCreated, countKeys } from "./tables/RowScans.ts"
@@ -66,7 +66,7 @@ export class LmdbState {
   /** True if the environment has an owner. */
   private owned: boolean
   /** Set during a checkpoint or an install. */
-  view: { readonly transaction: Transaction } | undefined
+  private viewBefore: ViewOptions
   private readonly views: StateViews
   private readonly outgoing: Outgoing
   private readonly sweeping: Repeated
@@ -88,6 +88,10 @@ export class LmdbState {
     this.lastInstalled = meta.getUnsafe(installedRow)
     this.discardedFor = meta.getUnsafe(discardedRow)
     this.owned = meta.getUnsafe(ownerRow) !== null
+  }
+
+  get view(): ViewOptions {
+    return this.viewBefore ?? this.environment.view.current
   }
 
   get found(): StateMeta | null {
@@ -313,12 +317,12 @@ export class LmdbState {
   /** Commits while reads still see the previous data; `publish` switches them to the new data. */
   private async commitHidden(batch: Batch, publish: () => void): Promise<void> {
     const transaction = reading(doing, () => this.environment.snapshot())
-    this.view = { transaction }
+    this.viewBefore = { transaction }
     try {
       await this.environment.commit(batch)
       publish()
     } finally {
-      this.view = undefined
+      this.viewBefore = undefined
       transaction.done()
     }
   }

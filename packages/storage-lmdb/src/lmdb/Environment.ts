@@ -15,9 +15,10 @@ import { lockReaderTable } from "../directory/ReaderTableLock.ts"
 import { settlesSoon, watched } from "../io/CommitWatch.ts"
 import { type DiskFunctions, synchronousWritesFlush } from "../io/Disk.ts"
 import type { FailStop } from "../io/Failure.ts"
-import { describeCause, storageFailed } from "../io/Failure.ts"
+import { describeCause, reading, storageFailed } from "../io/Failure.ts"
 import { CommitThread } from "./commits/CommitThread.ts"
 import { estimatePages } from "./commits/PageEstimate.ts"
+import { LastingView } from "./LastingView.ts"
 import { prepareLmdbFile } from "./LmdbHeader.ts"
 import { openRoot, openTable, type Root } from "./Opening.ts"
 
@@ -123,6 +124,7 @@ export interface EnvironmentOptions {
 export class Environment {
   /** Is told of each commit when it begins. The function that it returns is called once that has succeeded. */
   observer: ((batch: Batch) => () => void) | null = null
+  readonly view: LastingView = new LastingView(() => reading(`the ${this.options.name} cannot be read`, () => this.snapshot()))
   private readonly root: Root
   private readonly names = new Map<Rows, string>()
   private readonly tables = new Map<string, Rows>()
@@ -169,6 +171,8 @@ export class Environment {
   rows(name: string): Rows {
     let rows = this.tables.get(name)
     if (rows === undefined) {
+      // A transaction cannot read a sub-database that was opened after it.
+      this.view.end()
       this.tables.set(name, rows = openTable(this.root, name))
       this.names.set(rows, name)
     }
@@ -189,6 +193,7 @@ export class Environment {
     if (this.isClosed) throw storageFailed(`the ${name} cannot be written`, "it is closed")
     const ended = this.observer?.(batch)
     const write = await this.prepareForThread(batch)
+    this.view.suspend()
     const committed = disk.commit(async () => {
       await (write?.() ?? this.root.batch(() => {
         batch.record()
@@ -198,12 +203,14 @@ export class Environment {
       this.durableBytes = statSync(path).size
     })
     await watched(name, committed, findTimeoutMs(commitTimeoutMs, batch), failStop)
+    this.view.resume()
     ended?.()
   }
 
   async close(): Promise<void> {
     const { abandoned, failStop } = this.options
     this.isClosed = true
+    this.view.suspend()
     const closed = this.closeFiles()
     if (failStop.failure === null) {
       await closed

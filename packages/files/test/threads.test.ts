@@ -66,7 +66,9 @@ it("tells how much of a very large write was written", async () => {
 })
 
 const writeAll = (file: ThreadFile, bytes: Uint8Array, position: number): Promise<Error | null> =>
-  new Promise((resolve) => file.writeAll(bytes, position, resolve))
+  new Promise((resolve) => {
+    file.writeAll([bytes.subarray(0, 1), Buffer.alloc(0), bytes.subarray(1, -1), bytes.subarray(-1)], position, resolve)
+  })
 
 it("writes all of a very large write, and reports a refused one", async () => {
   const path = join(await temporaryFolder(), "a")
@@ -75,7 +77,7 @@ it("writes all of a very large write, and reports a refused one", async () => {
   await file.close()
   assert.isTrue(fs.readFileSync(path).subarray(3).equals(bytes))
   const readOnly = await fileSystem.open(path, "r")
-  assert.instanceOf(await writeAll(readOnly, Buffer.from("a"), 0), Error)
+  assert.instanceOf(await writeAll(readOnly, Buffer.from("ab"), 0), Error)
   await readOnly.close()
 })
 
@@ -84,13 +86,13 @@ it("closes a file after a write without a promise, and refuses the next", async 
   const file = await fileSystem.open(path, "w")
   const submit = vi.spyOn(FileThreads.prototype, "submit").mockImplementationOnce(() => undefined)
   onTestFinished(() => submit.mockRestore())
-  const [written, closed] = [writeAll(file, Buffer.from("a"), 0), file.close()]
+  const [written, closed] = [writeAll(file, Buffer.from("ab"), 0), file.close()]
   await nextTurn()
   assert.lengthOf(submit.mock.calls, 1)
-  submit.mock.calls[0]![0].resolve(1)
+  submit.mock.calls[0]![0].resolve(2)
   assert.isNull(await written)
   await closed
-  assert.strictEqual((await writeAll(file, Buffer.from("b"), 0))?.message, "file closed")
+  assert.strictEqual((await writeAll(file, Buffer.from("cd"), 0))?.message, "file closed")
 })
 
 it("answers a call without a promise with its result if no thread can start", async () => {

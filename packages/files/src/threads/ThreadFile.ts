@@ -9,6 +9,14 @@ const fillBytes = 8 * 1024
 
 const makeClosedError = (): Error => Object.assign(new Error("file closed"), { code: "EBADF" })
 
+/** What is left of the pieces without their first bytes. */
+const dropBytes = (pieces: ReadonlyArray<Uint8Array>, bytes: number): ReadonlyArray<Uint8Array> => {
+  for (let i = 0; i < pieces.length; bytes -= pieces[i++]!.length) {
+    if (bytes < pieces[i]!.length) return [pieces[i]!.subarray(bytes), ...pieces.slice(i + 1)]
+  }
+  return []
+}
+
 export class ThreadFile {
   readonly #descriptor: number
   #calls = 0
@@ -30,10 +38,10 @@ export class ThreadFile {
   }
 
   /**
-   * Writes all the bytes, which must not change until `done` is called. It makes no promise, because each commit of a
+   * Writes all the pieces, which must not change until `done` is called. It makes no promise, because each commit of a
    * log waits for it.
    */
-  writeAll(bytes: Uint8Array, position: number, done: (failure: Error | null) => void): void {
+  writeAll(pieces: ReadonlyArray<Uint8Array>, position: number, done: (failure: Error | null) => void): void {
     if (this.#closed !== null) return done(makeClosedError())
     this.#calls++
     const end = (failure: Error | null): void => {
@@ -42,10 +50,11 @@ export class ThreadFile {
     }
     const resolve = (answer: unknown): void => {
       const written = answer as number
-      if (written === bytes.length) end(null)
-      else this.writeAll(bytes.subarray(written), position + written, end)
+      const rest = dropBytes(pieces, written)
+      if (rest.length === 0) end(null)
+      else this.writeAll(rest, position + written, end)
     }
-    submitJob({ request: { descriptor: this.#descriptor, pieces: [bytes], position }, resolve, reject: end })
+    submitJob({ request: { descriptor: this.#descriptor, pieces, position }, resolve, reject: end })
   }
 
   /** Writes this many zeros at the start of the file. */

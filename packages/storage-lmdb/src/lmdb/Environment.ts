@@ -124,7 +124,9 @@ export interface EnvironmentOptions {
 export class Environment {
   /** Is told of each commit when it begins. The function that it returns is called once that has succeeded. */
   observer: ((batch: Batch) => () => void) | null = null
-  readonly view: LastingView = new LastingView(() => reading(`the ${this.options.name} cannot be read`, () => this.snapshot()))
+  readonly view: LastingView = new LastingView(() =>
+    reading(`the ${this.options.name} cannot be read`, () => this.snapshot())
+  )
   private readonly root: Root
   private readonly names = new Map<Rows, string>()
   private readonly tables = new Map<string, Rows>()

@@ -1,7 +1,7 @@
 import type { LogEntry, LogIndex } from "@distkv/core"
 import { StorageFailed } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
-import { putFrame } from "../../src/log/segments/Frame.ts"
+import { encodeFrame } from "../../src/log/segments/Frame.ts"
 import { segmentHeadBytes } from "../../src/log/segments/Segment.ts"
 import { SegmentLog } from "../../src/log/segments/SegmentLog.ts"
 import { hardState, noOps, otherIdentity, someIdentity } from "../directories.ts"
@@ -89,7 +89,7 @@ describe("damaged segments", () => {
 
   it("do not mistake a value for a later frame, even if the frame around it is torn", async () => {
     const forged = Buffer.alloc(512)
-    putFrame(forged, 0, { hardState: hardState(9, "n9"), base: null, reset: false, entries: [] }, {
+    encodeFrame(forged, { hardState: hardState(9, "n9"), base: null, reset: false, entries: [] }, {
       sequence: 99,
       incarnation,
       seed: 0

@@ -48,7 +48,7 @@ describe("segments in a real directory", () => {
             platform.mockReturnValue(name)
             const file = await (await filesIn(directory)).create(name, 4096)
             syncs.mockClear()
-            await untilDone((done) => file.write(Buffer.from("entry"), 0, done))
+            await untilDone((done) => file.write([Buffer.from("entry")], 0, done))
             counts.push(syncs.mock.calls.length)
             await file.close()
           }

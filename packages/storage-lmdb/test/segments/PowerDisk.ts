@@ -114,8 +114,7 @@ export class PowerDisk {
   }
 
   private file(inode: Inode, run: (operation: Operation) => Promise<void>): SegmentFile {
-    const write = async (given: Uint8Array, position: number): Promise<void> => {
-      const bytes = Buffer.from(given)
+    const write = async (bytes: Buffer, position: number): Promise<void> => {
       extend(inode, position + bytes.length)
       if (this.isFailing) {
         if (inode.kept === inode.bytes) inode.kept = Buffer.from(inode.bytes)
@@ -131,7 +130,7 @@ export class PowerDisk {
       })
     }
     return {
-      write: (bytes, position, done) => reportTo(done, write(bytes, position)),
+      write: (pieces, position, done) => reportTo(done, write(Buffer.concat(pieces), position)),
       read: async (position, length) => Buffer.from(inode.bytes.subarray(position, position + length)),
       bytes: async () => inode.bytes.length,
       close: async () => {}

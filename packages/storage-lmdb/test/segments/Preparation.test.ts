@@ -100,7 +100,7 @@ describe("the preparation of segments", () => {
       const after = new PowerDisk(drawFrom(1)).start(Number.MAX_SAFE_INTEGER)
       const kept = await file.read(0, await file.bytes() - missing)
       const cut = await after.create(disk.files[0]!, kept.length)
-      await untilDone((done) => cut.write(kept, 0, done))
+      await untilDone((done) => cut.write([kept], 0, done))
       const again = await SegmentLog.open(after, 4096)
       assert.deepStrictEqual(await again.read(1 as LogIndex, whole, whole), noOps(1, 1, log.last - 1))
       await again.close()

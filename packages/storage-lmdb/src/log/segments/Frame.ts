@@ -92,44 +92,59 @@ const clear = (bytes: Uint8Array, from: number, to: number): void => {
   for (let at = from; at < to; at++) bytes[at] = 0
 }
 
-/** Writes the frame at `at`, padding included, and returns its end. */
-export const putFrame = (into: Buffer, at: number, step: Step, stamp: FrameStamp): number => {
-  const { incarnation, seed, sequence } = stamp
-  const { base, entries, hardState, reset } = step
-  const headEnd = at + fixedBytes + entries.length * rowBytes
-  clear(into, at, at + fixedBytes)
-  putU32(into, at + 4, magic)
-  into[at + 8] = frameVersion
-  into[at + 9] = (hardState === null ? 0 : hasHardState) | (base === null ? 0 : hasBase) | (reset ? isReset : 0)
-  into[at + 10] = hardState?.votedFor?.length ?? 0
-  putU32(into, at + 12, entries.length)
-  putU64(into, at + 16, sequence)
-  putU64(into, at + 24, entries[0]?.index ?? 0)
-  for (let i = 0; i < incarnation.length; i++) into[at + 40 + i] = incarnation.charCodeAt(i)
-  if (hardState !== null) {
-    putU64(into, at + 72, hardState.term)
-    into.write(hardState.votedFor ?? "", at + 96, "latin1")
-  }
-  if (base !== null) {
-    putU64(into, at + 80, base.term)
-    putU64(into, at + 88, base.index)
-  }
-  let row = at + fixedBytes
+/** From this size on, a record is a piece of its own, since the file's thread gets a copy anyway. */
+const leastUncopiedBytes = 8192
+
+/** Returns the pieces of the frame, padding included. All but large records are in `into`, which has room for it. */
+export const encodeFrame = (into: Buffer, step: Step, stamp: FrameStamp): ReadonlyArray<Uint8Array> => {
+  const { entries } = step
+  const headEnd = fixedBytes + entries.length * rowBytes
+  const pieces: Array<Uint8Array> = []
+  let recordBytes = 0
+  let from = 0
   let end = headEnd
-  for (let i = 0; i < entries.length; i++) {
+  for (let i = 0, row = fixedBytes; i < entries.length; i++, row += rowBytes) {
     const { record } = entries[i]!
     putU32(into, row, record.length)
     // The record's first four bytes are its checksum.
     for (let k = 0; k < 4; k++) into[row + 4 + k] = record[k]!
-    into.set(record, end)
-    row += rowBytes
-    end += record.length
+    recordBytes += record.length
+    if (record.length < leastUncopiedBytes) {
+      into.set(record, end)
+      end += record.length
+    } else {
+      pieces.push(into.subarray(from, end), record)
+      from = end
+    }
   }
-  putU64(into, at + 32, end - headEnd)
-  putU32(into, at, crc32(into.subarray(at + 4, headEnd), seed))
-  const padded = at + align(end - at)
+  putFixedFields(into, step, stamp, recordBytes)
+  putU32(into, 0, crc32(into.subarray(4, headEnd), stamp.seed))
+  const padded = end + align(recordBytes) - recordBytes
   clear(into, end, padded)
-  return padded
+  pieces.push(into.subarray(from, padded))
+  return pieces
+}
+
+const putFixedFields = (into: Buffer, step: Step, { incarnation, sequence }: FrameStamp, recordBytes: number): void => {
+  const { base, entries, hardState, reset } = step
+  clear(into, 0, fixedBytes)
+  putU32(into, 4, magic)
+  into[8] = frameVersion
+  into[9] = (hardState === null ? 0 : hasHardState) | (base === null ? 0 : hasBase) | (reset ? isReset : 0)
+  into[10] = hardState?.votedFor?.length ?? 0
+  putU32(into, 12, entries.length)
+  putU64(into, 16, sequence)
+  putU64(into, 24, entries[0]?.index ?? 0)
+  putU64(into, 32, recordBytes)
+  for (let i = 0; i < incarnation.length; i++) into[40 + i] = incarnation.charCodeAt(i)
+  if (hardState !== null) {
+    putU64(into, 72, hardState.term)
+    into.write(hardState.votedFor ?? "", 96, "latin1")
+  }
+  if (base !== null) {
+    putU64(into, 80, base.term)
+    putU64(into, 88, base.index)
+  }
 }
 
 /** The size of the header and table of a frame that seems to begin at `at`, or null if none does. */

@@ -83,7 +83,9 @@ export class SegmentBackend implements LogBackend {
   async compact(to: LogIndex): Promise<void> {
     const term = this.termUnsafe(to)
     if (term === undefined) throw new StorageFailed({ message: `the log has no entry ${to}; nothing was dropped` })
-    await untilDone((done) => this.write({ hardState: null, base: { term, index: to }, reset: false, entries: [] }, done))
+    await untilDone((done) =>
+      this.write({ hardState: null, base: { term, index: to }, reset: false, entries: [] }, done)
+    )
   }
 
   read(from: LogIndex, to: LogIndex, maxBytes: number): Promise<ReadonlyArray<LogEntry>> {

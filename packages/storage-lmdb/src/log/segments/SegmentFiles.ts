@@ -8,8 +8,8 @@ import { type Done, reportTo } from "../../io/Done.ts"
 
 /** An open file. */
 export interface SegmentFile {
-  /** Calls `done` when the bytes are on stable storage. `bytes` must not change until then. */
-  readonly write: (bytes: Uint8Array, position: number, done: Done) => void
+  /** Calls `done` when the pieces are on stable storage. They must not change until then. */
+  readonly write: (pieces: ReadonlyArray<Uint8Array>, position: number, done: Done) => void
   /** Returns a copy of up to `length` bytes; fewer at the end of the file. */
   readonly read: (position: number, length: number) => Promise<Buffer>
   readonly bytes: () => Promise<number>
@@ -73,9 +73,10 @@ const openFile = async (path: string): Promise<SegmentFile> => {
   const isSynchronous = synchronousWritesFlush() && constants.O_DSYNC !== undefined
   const file = await fileSystem.open(path, constants.O_RDWR | (isSynchronous ? constants.O_DSYNC : 0), ownerOnly)
   return {
-    write: (bytes, position, done) => {
-      if (isSynchronous) file.writeAll(bytes, position, done)
-      else file.writeAll(bytes, position, (failure) => failure === null ? reportTo(done, file.datasync()) : done(failure))
+    write: (pieces, position, done) => {
+      if (isSynchronous) file.writeAll(pieces, position, done)
+      else {file.writeAll(pieces, position, (failure) =>
+          failure === null ? reportTo(done, file.datasync()) : done(failure))}
     },
     read: (position, length) => readAll(file, position, length),
     bytes: async () => (await file.stat()).size,

@@ -20,7 +20,7 @@ import {
 } from "@distkv/core"
 import { untrustedData } from "@distkv/core/internal"
 import { type Done, toError, untilDone } from "../../io/Done.ts"
-import { frameSize, putFrame, readEntries, readHead, type Step } from "./Frame.ts"
+import { encodeFrame, frameSize, readEntries, readHead, type Step } from "./Frame.ts"
 import type { OpenSegment } from "./OpenSegment.ts"
 import { readFrames } from "./readFrames.ts"
 import { segmentHeadBytes } from "./Segment.ts"
@@ -188,24 +188,25 @@ export class SegmentLog {
 
   private writeFrame(step: Step, done: Done): void {
     const segment = this.segments[this.current]!
-    let frame: Uint8Array
+    const whole = this.at === segmentHeadBytes ? this.withState(step) : step
+    const size = frameSize(whole)
+    let pieces: ReadonlyArray<Uint8Array>
     try {
-      frame = this.encode(this.at === segmentHeadBytes ? this.withState(step) : step, segment)
+      const stamp = { sequence: this.sequence, incarnation: this.owner!, seed: segment.head.seed }
+      pieces = encodeFrame(this.findBuffer(size), whole, stamp)
     } catch (cause) {
       return done(toError(cause))
     }
-    segment.file.write(frame, this.at, (failure) => {
-      if (failure === null) this.apply(step, segment, frame.length)
+    segment.file.write(pieces, this.at, (failure) => {
+      if (failure === null) this.apply(step, segment, size)
       done(failure)
     })
   }
 
-  private encode(step: Step, { head: { seed } }: OpenSegment): Uint8Array {
-    const size = frameSize(step)
+  private findBuffer(size: number): Buffer {
     const buffer = this.buffer.length < size ? Buffer.allocUnsafeSlow(2 * size) : this.buffer
     if (buffer.length <= keptBufferBytes) this.buffer = buffer
-    putFrame(buffer, 0, step, { sequence: this.sequence, incarnation: this.owner!, seed })
-    return buffer.subarray(0, size)
+    return buffer
   }
 
   /** Continues in the next segment, unless there can be none for now and the full one may grow. */

@@ -129,7 +129,7 @@ class Reader {
   /** Writes the bytes that were checked, because another read might return different ones. */
   async writeLast(): Promise<void> {
     const { last } = this
-    if (last !== null) await untilDone((done) => last.file.write(last.frame, last.at, done))
+    if (last !== null) await untilDone((done) => last.file.write([last.frame], last.at, done))
   }
 
   /** The header of the next frame, at `at`; null if there is none. */

@@ -42,7 +42,7 @@ export class SegmentSupply {
       const file = spare ?? await files.create(unfinished, bytes).catch(markShortage)
       this.unnamed = { head: newHead(number), name: segmentName(number), file, bytes }
       const head = encodeHead(this.unnamed.head)
-      await untilDone((done) => file.write(head, 0, done))
+      await untilDone((done) => file.write([head], 0, done))
     }
     const segment = this.unnamed
     try {

@@ -30,7 +30,7 @@
 import type { HardState, Incarnation, LogEntry, LogId, LogIndex, NodeId, Term } from "@distkv/core"
 import { entryAt, flawOfRecord } from "@distkv/core"
 import { crc32 } from "node:zlib"
-import { getU64, putU64 } from "../../io/U64.ts"
+import { getU64, putU32, putU64 } from "../../io/U64.ts"
 
 /** Changes that become durable together. */
 export interface Step {
@@ -87,44 +87,64 @@ export const frameSize = ({ entries }: Step): number => {
 
 const align = (size: number): number => Math.ceil(size / frameAlignment) * frameAlignment
 
-/** Writes the frame at `at`, padding included, and returns its end. */
-export const putFrame = (into: Buffer, at: number, step: Step, stamp: FrameStamp): number => {
-  const { incarnation, seed, sequence } = stamp
+/** For a few bytes, a loop is faster than `fill`. */
+const clear = (bytes: Uint8Array, from: number, to: number): void => {
+  for (let at = from; at < to; at++) bytes[at] = 0
+}
+
+/** From this size on, a record is a piece of its own, since the file's thread gets a copy anyway. */
+const leastUncopiedBytes = 8192
+
+/** Returns the pieces of the frame, padding included. All but large records are in `into`, which has room for it. */
+export const encodeFrame = (into: Buffer, step: Step, stamp: FrameStamp): ReadonlyArray<Uint8Array> => {
+  const { entries } = step
+  const headEnd = fixedBytes + entries.length * rowBytes
+  const pieces: Array<Uint8Array> = []
+  let recordBytes = 0
+  let from = 0
+  let end = headEnd
+  for (let i = 0, row = fixedBytes; i < entries.length; i++, row += rowBytes) {
+    const { record } = entries[i]!
+    putU32(into, row, record.length)
+    // The record's first four bytes are its checksum.
+    for (let k = 0; k < 4; k++) into[row + 4 + k] = record[k]!
+    recordBytes += record.length
+    if (record.length < leastUncopiedBytes) {
+      into.set(record, end)
+      end += record.length
+    } else {
+      pieces.push(into.subarray(from, end), record)
+      from = end
+    }
+  }
+  putFixedFields(into, step, stamp, recordBytes)
+  putU32(into, 0, crc32(into.subarray(4, headEnd), stamp.seed))
+  const padded = end + align(recordBytes) - recordBytes
+  clear(into, end, padded)
+  pieces.push(into.subarray(from, padded))
+  return pieces
+}
+
+const putFixedFields = (into: Buffer, step: Step, { incarnation, sequence }: FrameStamp, recordBytes: number): void => {
   const { base, entries, hardState, reset } = step
-  const headEnd = at + fixedBytes + entries.length * rowBytes
-  into.fill(0, at, at + fixedBytes)
-  into.writeUInt32LE(magic, at + 4)
-  into[at + 8] = frameVersion
-  into[at + 9] = (hardState === null ? 0 : hasHardState) | (base === null ? 0 : hasBase) | (reset ? isReset : 0)
-  into[at + 10] = hardState?.votedFor?.length ?? 0
-  into.writeUInt32LE(entries.length, at + 12)
-  putU64(into, at + 16, sequence)
-  putU64(into, at + 24, entries[0]?.index ?? 0)
-  into.write(incarnation, at + 40, "latin1")
+  clear(into, 0, fixedBytes)
+  putU32(into, 4, magic)
+  into[8] = frameVersion
+  into[9] = (hardState === null ? 0 : hasHardState) | (base === null ? 0 : hasBase) | (reset ? isReset : 0)
+  into[10] = hardState?.votedFor?.length ?? 0
+  putU32(into, 12, entries.length)
+  putU64(into, 16, sequence)
+  putU64(into, 24, entries[0]?.index ?? 0)
+  putU64(into, 32, recordBytes)
+  for (let i = 0; i < incarnation.length; i++) into[40 + i] = incarnation.charCodeAt(i)
   if (hardState !== null) {
-    putU64(into, at + 72, hardState.term)
-    into.write(hardState.votedFor ?? "", at + 96, "latin1")
+    putU64(into, 72, hardState.term)
+    into.write(hardState.votedFor ?? "", 96, "latin1")
   }
   if (base !== null) {
-    putU64(into, at + 80, base.term)
-    putU64(into, at + 88, base.index)
+    putU64(into, 80, base.term)
+    putU64(into, 88, base.index)
   }
-  let row = at + fixedBytes
-  let end = headEnd
-  for (let i = 0; i < entries.length; i++) {
-    const { record } = entries[i]!
-    into.writeUInt32LE(record.length, row)
-    // The record's first four bytes are its checksum.
-    into.set(record, end)
-    into.copyWithin(row + 4, end, end + 4)
-    row += rowBytes
-    end += record.length
-  }
-  putU64(into, at + 32, end - headEnd)
-  into.writeUInt32LE(crc32(into.subarray(at + 4, headEnd), seed), at)
-  const padded = at + align(end - at)
-  into.fill(0, end, padded)
-  return padded
 }
 
 /** The size of the header and table of a frame that seems to begin at `at`, or null if none does. */

@@ -12,6 +12,7 @@ import { pageModule } from "../dashboard.mjs"
 import { root } from "../published.mjs"
 import { collectLicences } from "./licences.mjs"
 import { checkNode, neededNode } from "./nodeVersion.mjs"
+import { exportPlainly } from "./plainExports.mjs"
 import { luaFile, redisThread } from "./redis.mjs"
 import { realGlobals, standIns } from "./standIns.mjs"
 import { nameNativeFolders } from "./tracing.mjs"
@@ -129,11 +130,16 @@ export const bundlePromises = async (directory) => {
     }
   })
   const chunks = output.filter((chunk) => chunk.type === "chunk")
-  for (const { code, fileName, moduleIds } of chunks) {
+  let hasPlainExports = false
+  for (const { code, fileName, isEntry, moduleIds } of chunks) {
     const loadsLmdb = moduleIds.some((id) => /[\\/]lmdb[\\/]Library\.ts$/.test(id))
     const hint = loadsLmdb ? nameNativeFolders() : ""
-    writeFileSync(join(directory, fileName), hideBuiltins(toAscii(code)).replace(sourceMapComment, (end) => hint + end))
+    const ascii = hideBuiltins(toAscii(code))
+    const plain = isEntry ? ascii : exportPlainly(ascii)
+    hasPlainExports ||= plain !== ascii
+    writeFileSync(join(directory, fileName), plain.replace(sourceMapComment, (end) => hint + end))
   }
+  if (!hasPlainExports) throw new Error("no chunk has the getters that plainExports.mjs replaces")
   /** @param {ReadonlyArray<string>} names */
   const exportAgain = (names) =>
     chunks.filter(({ isEntry, name }) => isEntry && names.includes(name))

@@ -6,9 +6,10 @@
  */
 import { getHeapSpaceStatistics, getHeapStatistics } from "node:v8"
 import { MiB } from "../protocol/Limits.ts"
-import { type Capacity, judgeRoom, type Room } from "../state/Capacity.ts"
+import { ampleRoom, type Capacity, judgeRoom, type Room } from "../state/Capacity.ts"
 import { collectGarbage } from "./collectGarbage.ts"
 import { type Container, makeUseReader } from "./Container.ts"
+import { MeasuringPace } from "./MeasuringPace.ts"
 import type { MemoryGauge } from "./Runner.ts"
 
 /** The limit of the young generation. V8's default would take over 100 MiB. */
@@ -23,7 +24,7 @@ const shortShare = 0.75
  * V8's limit counts whole pages, of which strings of about 90 KB fill only two thirds. Further gaps can be used again.
  */
 const mostPageFactor = 1.5
-/** The container is read again after this time. */
+/** However fast the keys grow, the container is not read again before this time. */
 const readingMs = 20
 
 const isYoung = ({ space_name: name }: { space_name: string }): boolean => name.startsWith("new_")
@@ -33,14 +34,22 @@ export class ThreadMemory implements MemoryGauge {
   readonly #isInherited: boolean
   readonly #log: (message: string) => void
   readonly #readUse: () => number
+  readonly #now: () => number
+  readonly #roomPace = new MeasuringPace()
+  readonly #heapPace = new MeasuringPace()
+  #room = ampleRoom
   #reading = { at: -Infinity, bytes: 0 }
   #keyBytes = 0
+  /** How much the keys have grown and shrunk since the last `collectIfDue`. */
+  #changedBytes = 0
   #isShort = false
+  #isCollecting = false
   #collection: Promise<void> | undefined
   /** The figures after the last collection. `live` includes the buffers, and `pages` the gaps between objects. */
   #collected = this.#measure()
 
-  constructor(container: Container, log: (message: string) => void) {
+  constructor(container: Container, log: (message: string) => void, now = (): number => performance.now()) {
+    this.#now = now
     this.#containerBytes = container.limitBytes
     this.#isInherited = container.isInherited === true
     this.#log = log
@@ -51,24 +60,36 @@ export class ThreadMemory implements MemoryGauge {
     return { containerBytes: this.#containerBytes, heapBytes: this.#collected.heapBytes }
   }
 
+  /** A collection advances only while the thread's event loop runs. */
+  get isCollecting(): boolean {
+    return this.#isCollecting
+  }
+
   findRoom(keyBytes: number): Room {
-    const now = performance.now()
-    if (now - this.#reading.at >= readingMs) this.#reading = { at: now, bytes: this.#readUse() }
+    const now = this.#now()
+    const changedBytes = Math.abs(keyBytes - this.#keyBytes)
     this.#keyBytes = keyBytes
+    this.#changedBytes += changedBytes
+    if (!this.#roomPace.isDue(now, changedBytes)) return this.#room
+    if (now - this.#reading.at >= readingMs) this.#reading = { at: now, bytes: this.#readUse() }
     const heapUsed = this.#collected.heapUsed + keyBytes - this.#collected.keyBytes
-    const room = judgeRoom(
+    this.#room = judgeRoom(
       { ...this.capacity, keyBytes, containerUsed: this.#reading.bytes, heapUsed },
       this.#isInherited
     )
     this.#isShort = this.#reading.bytes > shortShare * this.#containerBytes
-    return room
+    return this.#room
   }
 
   /**
    * Call it after each piece of work. Deleted keys count as garbage, so memory also falls after a `FLUSHALL`. Large
    * requests and replies make garbage faster than it is collected. If it returns a promise, further work must wait.
+   * `passedBytes` is the size of that work's input and output, if it is known.
    */
-  collectIfDue(): Promise<void> | undefined {
+  collectIfDue(passedBytes: number = Infinity): Promise<void> | undefined {
+    const isDue = this.#heapPace.isDue(this.#now(), passedBytes + this.#changedBytes)
+    this.#changedBytes = 0
+    if (!isDue) return undefined
     if (this.#collection !== undefined && this.#containerBytes === Infinity) return undefined
     const { heapBytes, keyBytes, live, pages } = this.#collected
     const { external_memory: external, used_heap_size: used } = getHeapStatistics()
@@ -78,11 +99,18 @@ export class ThreadMemory implements MemoryGauge {
     const allowed = Math.min(usual, Math.max((heapBytes - pages) / 3, leastGarbageBytes / 2))
     // Growth is measured too, since keys can take more than they count.
     if (used + external - Math.min(live, needed) <= allowed) return undefined
-    this.#collection ??= collectGarbage().then(() => {
+    this.#collection ??= this.#collect()
+    return this.#containerBytes < Infinity && used + external - live > 1.5 * usual ? this.#collection : undefined
+  }
+
+  /** After a failure, the promise stays in `#collection`, so that nothing is tried again. */
+  #collect(): Promise<void> {
+    this.#isCollecting = true
+    return collectGarbage().finally(() => this.#isCollecting = false).then(() => {
       this.#collected = this.#measure()
       this.#collection = undefined
+      this.#roomPace.expire()
     }, (error) => this.#log(`this runtime collects the garbage of Redis' keys at its own pace: ${String(error)}`))
-    return this.#containerBytes < Infinity && used + external - live > 1.5 * usual ? this.#collection : undefined
   }
 
   #measure(): Record<"heapBytes" | "heapUsed" | "pages" | "live" | "keyBytes", number> {

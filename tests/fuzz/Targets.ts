@@ -32,6 +32,7 @@ export const targets: ReadonlyArray<Target> = [
   target("bucket", "core", "Bucket.ts", 4096, "the records of a bucket"),
   target("redis-requests", "redis", "Requests.ts", 4096, "Redis' protocol, and the commands behind it"),
   target("redis-effects", "redis", "Effects.ts", 4096, "the effects of Redis' commands"),
+  target("redis-packets", "redis", "Packets.ts", 4096, "the packets between Redis' replicas and their owner"),
   target("redis-lua", "redis", "Lua.ts", 4096, "the libraries of Lua scripts"),
   target("redis-journal", "redis", "Journal.ts", 4096, "the log and the image of Redis' keys"),
   target("etcd-file", "server", "EtcdFile.ts", 8192, "the file of restore --from-etcd")

@@ -7,15 +7,8 @@
 import { Effect, Latch } from "effect"
 import type { Channel, Channels } from "../forwarding/Channels.ts"
 import { DeliveredMessages } from "../forwarding/DeliveredMessages.ts"
-import {
-  decodeAnswers,
-  encodePacket,
-  type Registration,
-  type Text,
-  type ToOwner,
-  type ToReplica,
-  type Welcome
-} from "../forwarding/Messages.ts"
+import type { Registration, Text, ToOwner, ToReplica, Welcome } from "../forwarding/Messages.ts"
+import { decodeAnswers, encodePacket } from "../forwarding/Packets.ts"
 import { ClientBuffers } from "./ClientBuffers.ts"
 import { measureOutput, type Piece, shareMessage } from "./ClientOutput.ts"
 import { Closures } from "./Closures.ts"
@@ -249,7 +242,7 @@ export class Forwarder {
     this.#current.takesRequests = isRegistered || !storesReplies
     this.awaitsWelcome = false
     const { budget: { clientBytes }, outageTimeoutMs } = this.#host
-    const offers = { takesPublished: true, holdsReplies: true, delivered: this.#delivered.list() }
+    const offers = { takesPublished: true, takesBinary: true, holdsReplies: true, delivered: this.#delivered.list() }
     const keepsSubscribers = gap === null && gapAtCrash === null
     this.post({ _tag: "Hello", run, isRegistered, outageTimeoutMs, clientBytes, keepsSubscribers, ...offers })
     for (const connection of this.#connections.values()) connection.joinOwner()

@@ -3,7 +3,8 @@
  */
 import { isPlainRead } from "../commands/Table.ts"
 import type { Channel } from "../forwarding/Channels.ts"
-import { encodePacket, type Output, type Text, type ToOwner, type Welcome } from "../forwarding/Messages.ts"
+import type { Output, Text, ToOwner, Welcome } from "../forwarding/Messages.ts"
+import { encodePacket } from "../forwarding/Packets.ts"
 import { outline } from "../protocol/RawRequest.ts"
 import { confirmBytes } from "./Limits.ts"
 
@@ -51,6 +52,6 @@ export class OwnerChannel {
     outputs.bytes = 0
     if (term !== this.#term) messages.push({ _tag: "Term", term: this.#term = term })
     if (messages.some(isRead)) messages.unshift({ _tag: "Reads" })
-    this.channel.send(encodePacket(messages))
+    this.channel.send(encodePacket(messages, this.welcome.takesBinary))
   }
 }

@@ -50,6 +50,10 @@ export class Clients implements Omit<EngineHost, "log"> {
     return this.#ready.size + this.#heldBack.size > 0 || !this.outbox.isEmpty
   }
 
+  takesBinary(channel: number): boolean {
+    return this.#replicas.get(channel)?.hello?.takesBinary === true
+  }
+
   takesRequests(channel: number, id: number): boolean {
     const client = this.#byId.get(id)
     return client?.replica.channel === channel && client.input === "open"

@@ -1,6 +1,7 @@
 /** Reads the replicas' packets. During a commit, it keeps back what would change more than a client's queue. */
 import type { Engine } from "../engine/Engine.ts"
-import { decodePacket, type ToOwner } from "../forwarding/Messages.ts"
+import type { ToOwner } from "../forwarding/Messages.ts"
+import { decodePacket } from "../forwarding/Packets.ts"
 import type { Clients } from "./Clients.ts"
 
 /** A packet from a replica, or null when its channel has closed. */

@@ -5,7 +5,7 @@
 import { isNamed } from "../connections/Login.ts"
 import type { DiskLimit, Engine, Image } from "../engine/Engine.ts"
 import { createEngine } from "../engine/Executor.ts"
-import { encodePacket } from "../forwarding/Messages.ts"
+import { encodePacket } from "../forwarding/Packets.ts"
 import type { Inspection, InspectionRequest } from "../inspection/Inspector.ts"
 import { InvalidEffects } from "../keyspace/EffectCodec.ts"
 import { MiB } from "../protocol/Limits.ts"
@@ -40,7 +40,7 @@ export interface Conditions {
   /** True from level 2 of the cluster's features on. */
   readonly storesReplies: boolean
   readonly voters: number
-  readonly keyLimit?: KeyLimit
+  readonly keyLimit?: KeyLimit | undefined
 }
 
 export interface RunnerStats extends EngineStats, Pick<Room, "bytesPerMs"> {
@@ -229,10 +229,11 @@ export class Runner {
   }
 
   #encode(outputs: Outputs, readers: Iterable<number>): Answers {
-    return {
-      packets: Array.from(outputs, ([channel, messages]) => [channel, encodePacket(messages)]),
-      readers: Array.from(readers, (channel) => [channel, this.#inbox.termOf(channel)])
-    }
+    const packets: Array<Answers["packets"][number]> = []
+    const terms: Array<Answers["readers"][number]> = []
+    outputs.forEach((all, channel) => packets.push([channel, encodePacket(all, this.#clients.takesBinary(channel))]))
+    for (const channel of readers) terms.push([channel, this.#inbox.termOf(channel)])
+    return { packets, readers: terms }
   }
 
   #findRoom(): Room {

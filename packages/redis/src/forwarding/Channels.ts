@@ -61,9 +61,9 @@ class Lane implements LaneReceiver {
 
   receive(frame: Uint8Array): void {
     if (frame.length < headerBytes) return
-    const [kind] = frame
-    const number = -new DataView(frame.buffer, frame.byteOffset).getInt32(1)
-    if (kind === Kind.notice) return void (this.notice = -number)
+    const kind = frame[0]
+    const number = 0 - (frame[1]! << 24 | frame[2]! << 16 | frame[3]! << 8 | frame[4]!)
+    if (kind === Kind.notice) return void (this.notice = 0 - number)
     if (kind === Kind.letter) return this.#channels.takeLetter(this.peer, frame.subarray(headerBytes))
     const open = this.#open.get(number)
     if (open === undefined) {

@@ -1,14 +1,9 @@
 /**
  * The messages between a replica and the owner. The owner begins with `Welcome`, and the replica answers at once, even
  * if its packet is empty. The version in `redis/owner` also stands for this format. Version 0.5.0 ignores the
- * fields and messages that it does not know, if such a message has no `id`.
- *
- * A packet has the size of its header (u32), the header, and the bytes of all `texts`. The header is the messages as
- * JSON, with the length of each text in its place.
+ * fields and messages that it does not know, if such a message has no `id`. `Packets.ts` encodes them.
  */
-import { type Bytes, readBytes, writeBytes } from "../protocol/Bytes.ts"
-import { joinBytes } from "../protocol/joinBytes.ts"
-import { largeBytes, release } from "../protocol/LargeBuffers.ts"
+import type { Bytes } from "../protocol/Bytes.ts"
 import { type ClientState, type StateChange, subscriptionKinds } from "../state/ClientState.ts"
 import type { MessageId } from "./DeliveredMessages.ts"
 
@@ -28,6 +23,8 @@ export interface Hello {
   readonly clientBytes?: number | undefined
   /** Its subscribers stay connected, even those that only the stored replies show. */
   readonly keepsSubscribers?: boolean | undefined
+  /** It reads the binary parts of packets. */
+  readonly takesBinary?: boolean | undefined
   /** It understands `Hold`. */
   readonly holdsReplies?: boolean | undefined
   /** Its `DeliveredMessages`. A replica of 0.6.0 has none, and so gets no message of a repeated request. */
@@ -134,6 +131,8 @@ export interface Welcome {
   readonly storesReplies?: boolean | undefined
   /** It keeps the replicas' `DeliveredMessages` up to date, and sends a `Roster`. */
   readonly givesIds?: boolean | undefined
+  /** It reads the binary parts of packets. */
+  readonly takesBinary?: boolean | undefined
   /** It has executed nothing yet, and waits for replicas. One that has missed messages all the same gets a `Gap`. */
   readonly isGathering?: boolean | undefined
 }
@@ -175,64 +174,3 @@ export type ToReplica<T extends Text = Bytes> =
   | { readonly _tag: "Goodbye"; readonly states: ReadonlyArray<readonly [id: number, state: ClientState]> }
 
 export const isSubscribed = (state: ClientState): boolean => subscriptionKinds.some((kind) => state[kind] !== undefined)
-
-export const encodePacket = (messages: ReadonlyArray<ToOwner<Text> | ToReplica | Receipt>): Uint8Array => {
-  const texts: Array<Text> = []
-  let textBytes = 0
-  const measure = (text: Text): number => {
-    texts.push(text)
-    textBytes += text.length
-    return text.length
-  }
-  const header = JSON.stringify(messages.map((one) => "texts" in one ? { ...one, texts: one.texts.map(measure) } : one))
-  const packet = Buffer.allocUnsafeSlow(4 + header.length + textBytes)
-  let offset = packet.writeUInt32BE(header.length) + packet.write(header, 4, "latin1")
-  for (const text of texts) {
-    if (typeof text === "string") writeBytes(packet, offset, text)
-    else packet.set(text, offset)
-    offset += text.length
-  }
-  return packet
-}
-
-/** Recognises the first message of a packet without decoding it. */
-const beginsWith = (tag: string): (packet: Uint8Array) => boolean => {
-  const header = Buffer.from(`[{"_tag":"${tag}"`)
-  return (packet) => header.every((byte, i) => packet[4 + i] === byte)
-}
-
-export const hasReads: (packet: Uint8Array) => boolean = beginsWith("Reads")
-export const isReceipt: (packet: Uint8Array) => boolean = beginsWith("Receipt")
-export const isRoster: (packet: Uint8Array) => boolean = beginsWith("Roster")
-
-const decode = (bytes: Uint8Array, readText: (packet: Buffer, start: number, end: number) => Text): Array<unknown> => {
-  const packet = Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length)
-  let offset = 4 + packet.readUInt32BE()
-  const take = (length: unknown): Text => readText(packet, offset, offset += length as number)
-  const messages = JSON.parse(readBytes(packet, 4, offset)) as Array<{ texts?: Array<unknown> }>
-  for (const message of messages) if (message.texts !== undefined) message.texts = message.texts.map(take)
-  if (offset !== packet.length) throw new RangeError(`a packet has ${packet.length} bytes instead of ${offset}`)
-  return messages
-}
-
-/**
- * Uses the packet up, and throws if it is malformed. Only members send packets, so the fields of a message are trusted.
- */
-export const decodePacket = (bytes: Uint8Array): ReadonlyArray<unknown> => {
-  const messages = decode(bytes, readBytes)
-  release(bytes)
-  return messages
-}
-
-/** The same for a replica. A text that is most of its packet stays in it. Any other one would keep it all in memory. */
-export const decodeAnswers = (bytes: Uint8Array): ReadonlyArray<ToReplica<Text>> => {
-  let isKept = false
-  const messages = decode(bytes, (packet, start, end) => {
-    if (end - start < largeBytes) return readBytes(packet, start, end)
-    if (end - start < 0.75 * packet.length) return joinBytes([packet.subarray(start, end)])
-    isKept = true
-    return packet.subarray(start, end)
-  })
-  if (!isKept) release(bytes)
-  return messages as ReadonlyArray<ToReplica<Text>>
-}

@@ -3,15 +3,8 @@ import { Latch } from "effect"
 import type { Input } from "../execution/Inbox.ts"
 import type { Answers, Runner } from "../execution/Runner.ts"
 import type { Channel, UseChannel } from "../forwarding/Channels.ts"
-import {
-  decodePacket,
-  encodePacket,
-  isReceipt,
-  isRoster,
-  type Roster,
-  type ToReplica,
-  type Welcome
-} from "../forwarding/Messages.ts"
+import type { Roster, ToReplica, Welcome } from "../forwarding/Messages.ts"
+import { decodePacket, encodePacket, isReceipt, isRoster } from "../forwarding/Packets.ts"
 import { Receipts } from "./Receipts.ts"
 
 interface Replica {
@@ -93,7 +86,7 @@ export class ServedReplicas {
       if (replica.phase !== "new") continue
       const isSeamless = awaited.includes(replica.channel.peer)
       replica.phase = isSeamless ? "promised" : "welcomed"
-      replica.channel.send(encodePacket([{ _tag: "Welcome", isSeamless, givesIds: true, ...facts }]))
+      replica.channel.send(encodePacket([{ _tag: "Welcome", isSeamless, givesIds: true, takesBinary: true, ...facts }]))
     }
   }
 

@@ -3,7 +3,8 @@ import { Effect } from "effect"
 import { assert, it } from "vitest"
 import { Forwarder } from "../../src/connections/Forwarder.ts"
 import { type Channel, Channels } from "../../src/forwarding/Channels.ts"
-import { decodePacket, encodePacket, type ToOwner } from "../../src/forwarding/Messages.ts"
+import type { ToOwner } from "../../src/forwarding/Messages.ts"
+import { decodePacket, encodePacket } from "../../src/forwarding/Packets.ts"
 import { largestBudget } from "../../src/protocol/MemoryBudget.ts"
 
 it("large replies are confirmed at once, and never on a later channel", async () => {

@@ -1,7 +1,8 @@
 /** Work and memory that must not grow with the rest of the data. */
 import { assert, it, vi } from "vitest"
 import { Runner } from "../../src/execution/Runner.ts"
-import { encodePacket, type ToOwner } from "../../src/forwarding/Messages.ts"
+import type { ToOwner } from "../../src/forwarding/Messages.ts"
+import { encodePacket } from "../../src/forwarding/Packets.ts"
 import { ChunkedList } from "../../src/keyspace/ChunkedList.ts"
 import { Dictionary } from "../../src/keyspace/Dictionary.ts"
 import { Hash } from "../../src/keyspace/Values.ts"

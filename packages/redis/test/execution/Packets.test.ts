@@ -1,10 +1,12 @@
 /** What the owner sends to replicas. The test plays them. */
 import { assert, it } from "vitest"
+import { OwnerChannel } from "../../src/connections/OwnerChannel.ts"
 import { RemoteClient } from "../../src/connections/RemoteClient.ts"
 import type { Input } from "../../src/execution/Inbox.ts"
 import { Runner } from "../../src/execution/Runner.ts"
 import { Channels } from "../../src/forwarding/Channels.ts"
-import { decodeAnswers, decodePacket, encodePacket, type ToOwner } from "../../src/forwarding/Messages.ts"
+import type { ToOwner } from "../../src/forwarding/Messages.ts"
+import { decodeAnswers, decodePacket, encodePacket } from "../../src/forwarding/Packets.ts"
 import type { Request } from "../../src/protocol/Bytes.ts"
 import { listTransfers } from "../../src/protocol/LargeBuffers.ts"
 import { MiB } from "../../src/protocol/Limits.ts"
@@ -65,6 +67,21 @@ it("a replica's requests wait while much of its output is on its way, unless it 
   const packets = run([1, [hello("a"), ...ask(1, ...echo)]], [2, ask(2, ...echo)])
   assert.deepStrictEqual([1, 2].map((channel) => countAnswered(packets.get(channel))), [105, 150])
   assert.equal(countAnswered(run([1, [{ _tag: "Confirm", outputs: 1 }]]).get(1)), 45)
+})
+
+it("only a replica that has asked for binary parts gets them", () => {
+  const asking = { ...hello("a"), takesBinary: true }
+  const packets = begin()([1, [asking, ...ask(1, ["PING"])]], [2, [hello("b"), ...ask(2, ["PING"])]])
+  assert.deepStrictEqual([1, 2].map((channel) => packets.get(channel)![0]), [0x82, 0])
+})
+
+it.for([true, undefined])("a replica sends binary parts only if the owner takes them: %s", (takesBinary) => {
+  const sent: Array<Uint8Array> = []
+  const channel = { peer: "n1", send: (packet: Uint8Array) => void sent.push(packet), close: () => {} }
+  const owner = new OwnerChannel(channel, { _tag: "Welcome", isSeamless: false, takesBinary }, () => {})
+  owner.post({ _tag: "Request", id: 1, texts: ["DEL", "a"] })
+  owner.sendPacket(null)
+  assert.equal(sent[0]![0], takesBinary === true ? 0x81 : 0)
 })
 
 it("a large reply reaches the owner's own socket in the memory of its packet", () => {

@@ -2,7 +2,8 @@
 import { assert, describe, it } from "vitest"
 import { RemoteClient } from "../../src/connections/RemoteClient.ts"
 import { Runner } from "../../src/execution/Runner.ts"
-import { encodePacket, type ToOwner } from "../../src/forwarding/Messages.ts"
+import type { ToOwner } from "../../src/forwarding/Messages.ts"
+import { encodePacket } from "../../src/forwarding/Packets.ts"
 import { beginCluster } from "../simulation/RedisCluster.ts"
 
 const changes: Readonly<Record<string, (scene: ReturnType<typeof beginCluster>) => void>> = {

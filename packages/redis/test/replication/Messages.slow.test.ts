@@ -1,6 +1,7 @@
 /** A repeated request delivers its messages to the replicas that lack them, and to no others (I215). */
 import { assert, it } from "vitest"
-import { decodePacket, encodePacket, type ToOwner, type ToReplica } from "../../src/forwarding/Messages.ts"
+import type { ToOwner, ToReplica } from "../../src/forwarding/Messages.ts"
+import { decodePacket, encodePacket } from "../../src/forwarding/Packets.ts"
 import { beginCluster, type RedisCluster, type SimClient } from "../simulation/RedisCluster.ts"
 
 /** The owner is n1, the publisher's replica n2, and the subscribers' ones are n3 and n4. */

@@ -1,6 +1,7 @@
 /** Makes a replica's channels carry only what an older version sends and understands. */
 import type { Channels } from "../../src/forwarding/Channels.ts"
-import { decodePacket, encodePacket, type ToOwner, type ToReplica } from "../../src/forwarding/Messages.ts"
+import type { ToOwner, ToReplica } from "../../src/forwarding/Messages.ts"
+import { encodePacket } from "../../src/forwarding/Packets.ts"
 
 /** The fields of each message. */
 type Known = Readonly<Record<string, ReadonlyArray<string>>>
@@ -32,9 +33,23 @@ export const knownTo060: Known = {
   Output: ["id", "texts", "answered", "close", "state", "partial", "published", "hasGap", "isEarly"]
 }
 
+/** Like those versions, it throws unless the packet is one part of JSON. */
+export const decodeAsOlder = (bytes: Uint8Array): ReadonlyArray<ToOwner | ToReplica> => {
+  const packet = Buffer.from(bytes)
+  let offset = 4 + packet.readUInt32BE()
+  const messages = JSON.parse(packet.toString("latin1", 4, offset)) as Array<{ texts?: Array<unknown> }>
+  for (const one of messages) {
+    if (one.texts !== undefined) {
+      one.texts = one.texts.map((size) => packet.toString("latin1", offset, offset += size as number))
+    }
+  }
+  if (offset !== packet.length) throw new RangeError(`a packet has ${packet.length} bytes instead of ${offset}`)
+  return messages as Array<ToOwner | ToReplica>
+}
+
 const reduce = (packet: Uint8Array, known: Known): Uint8Array =>
   encodePacket(
-    (decodePacket(packet) as ReadonlyArray<ToOwner | ToReplica>).filter(({ _tag }) => _tag in known).map((message) =>
+    decodeAsOlder(packet).filter(({ _tag }) => _tag in known).map((message) =>
       Object.fromEntries(
         Object.entries(message).filter(([name]) => name === "_tag" || known[message._tag]!.includes(name))
       )

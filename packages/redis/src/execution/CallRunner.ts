@@ -26,11 +26,16 @@ export interface ThreadData {
   readonly container: Container
   /** A channel of our own, because Node uses the worker's too, as under `--watch`. */
   readonly port: MessagePort
+  /** That of the `Mailbox`. */
+  readonly memory: SharedArrayBuffer
 }
 
+/** A message to the thread is such a call, or null, which says that one is in the mailbox. */
 export type ToThread = readonly [name: keyof Runner, args: ReadonlyArray<unknown>]
 
+/** Null says that the result is in the mailbox. */
 export type FromThread =
+  | null
   | { readonly result: unknown }
   | { readonly log: Parameters<EngineHost["log"]> }
   | { readonly isWorking: true }

@@ -4,6 +4,7 @@ import { listTransfers } from "../protocol/LargeBuffers.ts"
 import { fitToHeap } from "../protocol/MemoryBudget.ts"
 import type { FromThread, ThreadData, ToThread } from "./CallRunner.ts"
 import { makeThreadClock, withSignsOfLife } from "./CpuClock.ts"
+import { Mailbox } from "./Mailbox.ts"
 import { type Answers, type Batch, Runner } from "./Runner.ts"
 import { ThreadMemory } from "./ThreadMemory.ts"
 
@@ -11,7 +12,7 @@ import { ThreadMemory } from "./ThreadMemory.ts"
 const maxLinesPerCall = 100
 let lines = 0
 
-const { container, options, port } = workerData as ThreadData
+const { container, memory, options, port } = workerData as ThreadData
 const post = (message: FromThread, transfers?: Array<ArrayBuffer>): void => port.postMessage(message, transfers)
 
 const gauge = new ThreadMemory(container, (message) => post({ log: ["debug", message] }))
@@ -34,24 +35,36 @@ const listBuffers = (name: ToThread[0], result: unknown): Array<Uint8Array | und
   return [effects, ...[...packets, ...holds, ...early?.packets ?? []].map(([, packet]) => packet)]
 }
 
-/** The calls that have arrived, and the collection for which they wait. */
+/** After a small batch, the thread waits this long for the next one. Then it returns to its event loop. */
+const awaitMs = 100
+
+const mailbox = new Mailbox(memory)
+/** The calls that have arrived as messages, and the collection for which all calls wait. */
 const calls: Array<ToThread> = []
 let collection: Promise<void> | undefined
+let takenCalls = 0
 
 const runCalls = (): void => {
-  while (collection === undefined && calls.length > 0) {
-    const [name, args] = calls.shift()!
+  while (collection === undefined) {
+    const fromMailbox = mailbox.takeCall()
+    const call = fromMailbox ?? calls.shift()
+    if (call === undefined) return
+    const name = call[0]
+    takenCalls = takenCalls + 1 | 0
     lines = 0
-    const result: unknown = Reflect.apply(runner[name], runner, args)
-    post({ result }, listTransfers(listBuffers(name, result)))
-    collection = gauge.collectIfDue()?.then(() => {
+    const result: unknown = Reflect.apply(runner[name], runner, call[1])
+    const isSmall = fromMailbox !== undefined && mailbox.putResult(result)
+    if (isSmall) post(null)
+    else post({ result }, listTransfers(listBuffers(name, result)))
+    collection = gauge.collectIfDue(isSmall ? mailbox.passedBytes : Infinity)?.then(() => {
       collection = undefined
       setImmediate(runCalls)
     })
+    if (isSmall && !gauge.isCollecting) mailbox.awaitCall(takenCalls, awaitMs)
   }
 }
 
-port.on("message", (call: ToThread) => {
-  calls.push(call)
+port.on("message", (call: ToThread | null) => {
+  if (call !== null) calls.push(call)
   runCalls()
 })

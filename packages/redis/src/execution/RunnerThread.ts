@@ -14,6 +14,7 @@ import {
 } from "./CallRunner.ts"
 import type { Container } from "./Container.ts"
 import type { Input } from "./Inbox.ts"
+import { Mailbox } from "./Mailbox.ts"
 import { youngBytes } from "./ThreadMemory.ts"
 import { findProgram } from "./ThreadProgram.ts"
 import { Watchdog } from "./Watchdog.ts"
@@ -21,6 +22,7 @@ import { Watchdog } from "./Watchdog.ts"
 interface Thread {
   readonly worker: Worker
   readonly port: MessagePort
+  readonly mailbox: Mailbox
 }
 
 const loggers = { debug: Effect.logDebug, info: Effect.logInfo, warning: Effect.logWarning, error: Effect.logError }
@@ -28,6 +30,12 @@ const loggers = { debug: Effect.logDebug, info: Effect.logInfo, warning: Effect.
 const listBuffers = ([name, [first]]: ToThread): ReadonlyArray<Uint8Array | null> => {
   if (name === "runBatch" || name === "runReads") return (first as ReadonlyArray<Input>).map(([, packet]) => packet)
   return name === "apply" ? first as ReadonlyArray<Uint8Array> : []
+}
+
+const sendCall = ({ mailbox, port }: Thread, name: ToThread[0], args: ToThread[1], isOnly: boolean): void => {
+  const isInMailbox = isOnly && mailbox.putCall(name, args)
+  if (!isInMailbox) port.postMessage([name, args] satisfies ToThread, listTransfers(listBuffers([name, args])))
+  if (!mailbox.announceCall() && isInMailbox) port.postMessage(null)
 }
 
 /** The first call must be `reset`, which starts the thread. `execArgv` are its options of Node. */
@@ -55,23 +63,25 @@ export const makeRunnerThread = Effect.fnUntraced(function*(
   const start = (): Thread => {
     const program = findProgram()
     const { port1: port, port2 } = new MessageChannel()
+    const mailbox = new Mailbox()
     const worker = new Worker(program, {
       name: "distkv redis",
       eval: typeof program === "string",
       execArgv,
-      workerData: { options, container, port: port2 } satisfies ThreadData,
+      workerData: { options, container, port: port2, memory: mailbox.memory } satisfies ThreadData,
       transferList: [port2],
       resourceLimits: {
         maxOldGenerationSizeMb: 2048 + 4 * options.maxMemory / MiB,
         maxYoungGenerationSizeMb: youngBytes / MiB
       }
     })
-    const own = { worker: trackHandle(worker, "exit"), port }
+    const own = { worker: trackHandle(worker, "exit"), port, mailbox }
     port.on("message", (message: FromThread) => {
       if (thread !== own) return
-      if ("log" in message) return void fork(loggers[message.log[0]](message.log[1]))
+      if (message !== null && "log" in message) return void fork(loggers[message.log[0]](message.log[1]))
       watchdog.restart()
-      if ("result" in message) waiting.shift()!(Effect.succeed(message.result as never))
+      if (message === null) waiting.shift()!(Effect.succeed(mailbox.takeResult() as never))
+      else if ("result" in message) waiting.shift()!(Effect.succeed(message.result as never))
     })
     // The worker alone decides whether the process stays alive.
     port.unref()
@@ -87,8 +97,7 @@ export const makeRunnerThread = Effect.fnUntraced(function*(
       if (thread === null && name !== "reset") return resume(Effect.fail(failure))
       if (waiting.push(resume) === 1) watchdog.restart()
       try {
-        thread ??= start()
-        thread.port.postMessage([name, args] satisfies ToThread, listTransfers(listBuffers([name, args])))
+        sendCall(thread ??= start(), name, args, waiting.length === 1)
       } catch (error) {
         void stop(error)
       }

@@ -16,6 +16,7 @@ import { parseReply } from "../../src/protocol/ReplyParser.ts"
 import { type RedisReplica, startReplica } from "../../src/RedisReplica.ts"
 import type { JournalSizes } from "../../src/replication/Parts.ts"
 import type { EvictionPolicy } from "../../src/state/EngineOptions.ts"
+import { callThroughMailbox } from "./callThroughMailbox.ts"
 import { ChannelWatch } from "./ChannelWatch.ts"
 import { actAsOlder, knownTo050, knownTo060 } from "./OlderReplica.ts"
 import { type Host, SimLanes } from "./SimLanes.ts"
@@ -292,6 +293,7 @@ export class RedisCluster {
       }
     })
     this.runners.set(id, runner)
+    const callRunner = callThroughMailbox(runner)
     return (name, ...args) =>
       Effect.suspend(() => {
         if (name === "reset") this.deadRunners.delete(id)
@@ -300,7 +302,7 @@ export class RedisCluster {
         const delayMs = random.exponential(0.5) + (name === "apply" ? this.applyMs : 0)
         const batchMs = name === "runBatch" ? this.nextBatchMs : 0
         this.nextBatchMs -= batchMs
-        return Effect.as(Effect.sleep(delayMs + batchMs), Reflect.apply(runner[name], runner, args) as never)
+        return Effect.as(Effect.sleep(delayMs + batchMs), callRunner(name, args) as never)
       })
   }
 }

@@ -20,7 +20,7 @@ import { Replayer } from "./replication/Replayer.ts"
 import { Succession } from "./replication/Succession.ts"
 import type { EngineStats } from "./state/EngineOptions.ts"
 
-export interface ReplicaOptions extends JournalSizes, MemoryOptions, Pick<Parts, "findInstantReads"> {
+export interface ReplicaOptions extends JournalSizes, MemoryOptions, Pick<Parts, "findBackend" | "findInstantReads"> {
   readonly channels: Channels
   readonly run: CallRunner
   readonly stop: StopOptions

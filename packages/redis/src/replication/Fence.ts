@@ -2,8 +2,9 @@
  * Makes each call of an owner depend on the revision of `redis/owner`. Once that key is set again, nothing that the
  * earlier owner has sent can take effect, however late it arrives.
  */
-import { type DistKv, Guard, Op, type TxnResult } from "@distkv/core"
-import { Data, Effect, Schedule } from "effect"
+import { type DistKv, Guard, type KeyNotFound, Op, type TxnResult } from "@distkv/core"
+import type { Backend } from "@distkv/core/internal"
+import { Data, Deferred, Effect, Exit, Schedule } from "effect"
 import { quorumTimeoutMs } from "../connections/Limits.ts"
 import type { DiskRoom } from "./DiskRoom.ts"
 import { ownerKey } from "./Layout.ts"
@@ -18,14 +19,37 @@ export type CommitError = Deposed | Effect.Error<ReturnType<DistKv["Service"]["t
 const retryMs = 50
 const whileOverloaded = { schedule: Schedule.spaced(retryMs), times: quorumTimeoutMs / retryMs }
 
+const inTime = { timeout: quorumTimeoutMs }
+const linearizable = { ...inTime, consistency: "linearizable" } as const
+
+const isOverloaded = ({ _tag }: CommitError): boolean => _tag === "Overloaded"
+
+const outlastOverload = <A>(
+  first: Effect.Effect<A, CommitError>,
+  again: Effect.Effect<A, CommitError>
+): Effect.Effect<A, CommitError> =>
+  Effect.catchIf(first, isOverloaded, () => Effect.retry(again, { ...whileOverloaded, while: isOverloaded }))
+
+const deposed: Effect.Effect<never, Deposed> = Effect.suspend(() => Effect.fail(new Deposed()))
+
+/** Turns a read of `redis/owner` that has not found this owner into its error. */
+const explainRefusal = (read: Exit.Exit<unknown, CommitError | KeyNotFound>): Effect.Effect<never, CommitError> =>
+  Effect.matchEffect(read, {
+    onSuccess: () => deposed,
+    onFailure: (error): Effect.Effect<never, CommitError> => error._tag === "KeyNotFound" ? deposed : Effect.fail(error)
+  })
+
+/** The calls of the node that runs now. They need no fiber, and copy no argument. */
+export type FindBackend = () => Pick<Backend, "get" | "summary" | "txn">
+
 export class Fence {
-  readonly #kv: DistKv["Service"]
+  readonly #findBackend: FindBackend
   readonly #room: DiskRoom
   #revision: number
 
   /** `revision` is that of `redis/owner` as it was last read. The first call must be `setOwner`. */
-  constructor(kv: DistKv["Service"], room: DiskRoom, revision: number) {
-    this.#kv = kv
+  constructor(findBackend: FindBackend, room: DiskRoom, revision: number) {
+    this.#findBackend = findBackend
     this.#room = room
     this.#revision = revision
   }
@@ -37,16 +61,30 @@ export class Fence {
   }
 
   /** Succeeds if this was still the owner at some time after the call. It writes nothing. */
-  readonly confirm: Effect.Effect<unknown, CommitError> = Effect.suspend(() => this.#commit({ guards: [], ops: [] }))
+  readonly confirm: Effect.Effect<unknown, CommitError> = Effect.suspend(() => this.beginRound())
+
+  /** The same, but it begins now. The returned effect waits for the outcome. */
+  beginRound(): Effect.Effect<unknown, CommitError> {
+    return outlastOverload(this.#beginRead(), Effect.suspend(() => this.#beginRead()))
+  }
+
+  #beginRead(): Effect.Effect<unknown, CommitError> {
+    const round = Deferred.makeUnsafe<unknown, CommitError>()
+    this.#findBackend().get(ownerKey, linearizable, (exit) => {
+      const isCurrent = Exit.isSuccess(exit) && this.isAt(exit.value.modRevision)
+      Deferred.doneUnsafe(round, isCurrent ? Exit.void : explainRefusal(exit))
+    })
+    return Deferred.await(round)
+  }
 
   /** Whether a revision of `redis/owner` is this owner's. */
   isAt(revision: number | undefined): boolean {
     return revision === this.#revision
   }
 
-  /** Returns the revision of the write. */
+  /** Returns the revision of the write. The value must not change until then. */
   set(key: string, value: Uint8Array | string, guards: ReadonlyArray<Guard> = []): Effect.Effect<number, CommitError> {
-    // `Op.set` would copy the value, and the txn does so again.
+    // `Op.set` would copy the value.
     const write = { guards, ops: [{ set: { key, value } }] }
     return this.#commit(write).pipe(
       Effect.catchTag("StorageFull", (full) => {
@@ -67,13 +105,12 @@ export class Fence {
 
   #commit({ guards, ops: then }: Write): Effect.Effect<TxnResult, CommitError> {
     const txn = { if: [Guard.modRevision(ownerKey, "=", this.#revision), ...guards], then }
-    const attempt = this.#kv.txn(txn, { timeout: quorumTimeoutMs })
-    return attempt.pipe(
-      Effect.catchTag(
-        "Overloaded",
-        () => Effect.retry(attempt, { ...whileOverloaded, while: ({ _tag }) => _tag === "Overloaded" })
-      ),
-      Effect.flatMap((result) => result.succeeded ? Effect.succeed(result) : new Deposed())
-    )
+    const attempt = Effect.callback<TxnResult, CommitError>((resume) => {
+      const cancel = this.#findBackend().txn(txn, inTime, (exit) => {
+        resume(Exit.isSuccess(exit) && !exit.value.succeeded ? deposed : exit)
+      })
+      return cancel === null ? undefined : Effect.sync(cancel)
+    })
+    return outlastOverload(attempt, attempt)
   }
 }

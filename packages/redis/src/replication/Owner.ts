@@ -76,7 +76,7 @@ export class Owner {
   constructor(parts: Parts, revision: number, deposed: string | null) {
     this.#deposed = deposed
     this.#parts = parts
-    this.#fence = new Fence(parts.kv, parts.room, revision)
+    this.#fence = new Fence(parts.findBackend, parts.room, revision)
   }
 
   /** Lets `own` end after the current batch. */
@@ -154,7 +154,7 @@ export class Owner {
         const conditions = { ...limits, time: clock.read(), storesReplies, voters: this.#voters }
         gathering.updateRoster(this.#confirmedAt)
         const inputs = this.#replicas.inputs.splice(0)
-        const round = reader.expectsRound(inputs) ? yield* Effect.forkChild(this.#fence.confirm) : undefined
+        const round = reader.expectsRound(inputs) ? this.#fence.beginRound() : undefined
         const batch = yield* run("runBatch", inputs, conditions)
         const ranAt = now()
         const effectBytes = batch.effects?.length ?? 0

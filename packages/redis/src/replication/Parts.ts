@@ -4,6 +4,7 @@ import type { CallRunner } from "../execution/CallRunner.ts"
 import type { Channels } from "../forwarding/Channels.ts"
 import type { Claims } from "./Claims.ts"
 import type { DiskRoom } from "./DiskRoom.ts"
+import type { FindBackend } from "./Fence.ts"
 import type { HealthReports } from "./HealthReports.ts"
 import type { MaxMemory } from "./MaxMemory.ts"
 import type { RedisClock } from "./RedisClock.ts"
@@ -21,6 +22,7 @@ export interface JournalSizes {
 export interface Parts extends JournalSizes {
   readonly nodeId: string
   readonly kv: DistKv["Service"]
+  readonly findBackend: FindBackend
   readonly run: CallRunner
   readonly channels: Channels
   readonly claims: Claims

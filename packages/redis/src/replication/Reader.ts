@@ -7,7 +7,7 @@
  *     beside      A commit is in progress. It waits for packets, runs their reads, and sends the replies.
  *     finishing   The commit has ended. It sends the replies that it has, and the next batch waits for that.
  */
-import { Effect, Fiber, Latch } from "effect"
+import { Effect, Latch } from "effect"
 import type { RunnerFailed } from "../execution/CallRunner.ts"
 import type { Input } from "../execution/Inbox.ts"
 import type { Answers } from "../execution/Runner.ts"
@@ -23,9 +23,6 @@ import type { ServedReplicas } from "./ServedReplicas.ts"
  * are the packets with scripts, and all of a replica of 0.5.0.
  */
 const lookMs = 5
-
-/** A check of the fence by a transaction, which is in progress. */
-export type Round = Fiber.Fiber<unknown, CommitError>
 
 export class Reader {
   isCommitting = false
@@ -58,8 +55,8 @@ export class Reader {
   }
 
   /** `round` must have begun after the requests had arrived. */
-  sendAfterRound(answers: Answers, round?: Round): Effect.Effect<void, CommitError> {
-    return Effect.map(round === undefined ? this.#fence.confirm : Fiber.join(round), () => this.#replicas.send(answers))
+  sendAfterRound(answers: Answers, round = this.#fence.confirm): Effect.Effect<void, CommitError> {
+    return Effect.map(round, () => this.#replicas.send(answers))
   }
 
   /**

@@ -144,7 +144,7 @@ export class Succession {
 
   /** Returns the pause before the next search. */
   readonly #search: Effect.Effect<number, Failure> = Effect.gen({ self: this }, function*() {
-    const { claims, kv, maxMemory, nodeId, now, room, storesReplies } = this.#parts
+    const { claims, findBackend, kv, maxMemory, nodeId, now, room, storesReplies } = this.#parts
     if (!this.#isWanted) yield* this.#awaitFirstClient()
     const [earlier, stalled, announced] = [this.#ownerless, this.#stalledOwner, claims.takeOwner()]
     this.#ownerless = this.#stalledOwner = null
@@ -168,7 +168,7 @@ export class Succession {
     const waitedMs = now() - this.#ownerless.since
     const status = yield* kv.status
     // The voters learn of a learner's client by this key.
-    if (entry === null && !isVoter(status)) yield* new Fence(kv, room, 0).setOwner(encodeOwner({}))
+    if (entry === null && !isVoter(status)) yield* new Fence(findBackend, room, 0).setOwner(encodeOwner({}))
     const isDue = status.role === "leader" || waitedMs >= (node === null || node === nodeId ? vacantMs : unreachableMs)
     if (!isDue || !isVoter(status) || !this.#isReady) return Math.min(leastPauseMs + waitedMs / 8, mostPauseMs)
     // In a full container, following the log can take long, and another voter claims meanwhile.

@@ -1,6 +1,6 @@
 /** Simulated nodes that serve Redis with the production code, and clients for them. */
-import { type ClusterId, DistKv, NoLeader, StorageFull } from "@distkv/core"
-import { findNodeCalls } from "@distkv/core/internal"
+import { type ClusterId, DistKv, NoLeader, StorageFull, type Txn, type WriteOptions } from "@distkv/core"
+import { type Backend, backendFor, findNodeCalls, inFiber, type Run } from "@distkv/core/internal"
 import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { Clock, Effect, Layer, Logger, type Scope } from "effect"
 import type { Connection } from "../../src/connections/Connection.ts"
@@ -111,7 +111,7 @@ export class RedisCluster {
   readonly calls: Partial<Record<keyof Runner, number>> = {}
   /** How often the replicas have listed keys of the store. */
   lists = 0
-  /** How often owners have checked their fence by a txn. */
+  /** How often owners have checked their fence by a round of Raft. */
   fenceChecks = 0
   /** While this is set, pieces wait before they are committed. */
   holdsPieces = false
@@ -224,7 +224,9 @@ export class RedisCluster {
       }
       const readLevel = (): number => findNodeCalls(kv)!.readLevel()
       const findInstantReads = () => findNodeCalls(kv)!.instantReads
+      const backend = this.#interceptBackend(id, kv, Effect.runForkWith(yield* Effect.context()))
       const parts = {
+        findBackend: () => backend,
         channels,
         run,
         readLevel,
@@ -234,7 +236,7 @@ export class RedisCluster {
       const capacity = options.gauge?.(id).capacity ?? { containerBytes: Infinity, heapBytes: Infinity }
       const sizes = { pieceBytes, leastLogBytes, budget, maxMemory: options.maxMemory, capacity }
       const replica = yield* startReplica({ ...parts, ...sizes, stop, outageTimeoutMs, closeSubscribers }).pipe(
-        Effect.provideService(DistKv, this.#intercept(id, kv)),
+        Effect.provideService(DistKv, this.#intercept(kv)),
         Effect.provideService(Logger.CurrentLoggers, new Set([...yield* Logger.CurrentLoggers, findDefects]))
       )
       this.lanes.add({ id, host, takeLane: channels.takeLane })
@@ -244,18 +246,21 @@ export class RedisCluster {
     })
   }
 
-  #intercept(id: string, kv: DistKv["Service"]): DistKv["Service"] {
+  #intercept(kv: DistKv["Service"]): DistKv["Service"] {
     const list = new Proxy(kv.list, {
       apply: (...call) => {
         this.lists++
         return Reflect.apply(...call)
       }
     })
-    const txn: typeof kv.txn = (request, options) => {
-      const [piece] = request.then?.flatMap((op) => "set" in op && /\d$/.test(op.set.key) ? op.set.key : []) ?? []
-      if (request.then?.length === 0) this.fenceChecks++
-      if (piece === undefined) return kv.txn(request, options)
-      if (this.holdsPieces) return Effect.delay(Effect.suspend(() => txn(request, options)), 5)
+    const status = Effect.map(kv.status, (own) => ({ ...own, clusterId: this.clusterId as ClusterId ?? own.clusterId }))
+    return { ...kv, list, status }
+  }
+
+  #interceptBackend(id: string, kv: DistKv["Service"], run: Run): Backend {
+    const backend = backendFor(kv, run)
+    const commit = (request: Txn, options: WriteOptions | undefined, piece: string): ReturnType<typeof kv.txn> => {
+      if (this.holdsPieces) return Effect.delay(Effect.suspend(() => commit(request, options, piece)), 5)
       if (this.refusesPieces) return Effect.fail(new StorageFull({ message: "no room" }))
       if (this.failingPieces > 0) {
         this.failingPieces--
@@ -267,10 +272,21 @@ export class RedisCluster {
         this.sim.world.after(0, () => this.afterPiece?.(id, piece))
         return Effect.sleep(0.1)
       })
-      return Effect.tap(kv.txn(request, options), callHook)
+      const txn: ReturnType<typeof kv.txn> = Effect.callback((resume) => void backend.txn(request, options, resume))
+      return Effect.tap(txn, callHook)
     }
-    const status = Effect.map(kv.status, (own) => ({ ...own, clusterId: this.clusterId as ClusterId ?? own.clusterId }))
-    return { ...kv, list, txn, status }
+    return {
+      ...backend,
+      get: (...call) => {
+        this.fenceChecks++
+        return backend.get(...call)
+      },
+      txn: (request, options, done) => {
+        const [piece] = request.then?.flatMap((op) => "set" in op && /\d$/.test(op.set.key) ? op.set.key : []) ?? []
+        if (piece === undefined) return backend.txn(request, options, done)
+        return inFiber(run, () => commit(request, options, piece), done)
+      }
+    }
   }
 
   #makeRunner(id: string, clock: Clock.Clock, options: RedisClusterOptions): CallRunner {

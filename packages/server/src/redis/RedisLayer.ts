@@ -1,6 +1,13 @@
 /** Adds Redis' protocol to a node. This module is loaded only with the option `redis`. */
 import { defaultLimits, DistKv, InvalidRequest, type StartError } from "@distkv/core"
-import { backendFor, findNodeCalls, MemberLanes, ReadRedisStatus, type RedisStatus } from "@distkv/core/internal"
+import {
+  backendFor,
+  findCurrent,
+  findNodeCalls,
+  MemberLanes,
+  ReadRedisStatus,
+  type RedisStatus
+} from "@distkv/core/internal"
 import { findContainerMemory } from "@distkv/files/internal"
 import {
   budgetFor,
@@ -64,7 +71,9 @@ export const withRedis = <Services>(
       Effect.provideService(ReadRedisStatus, () => readStatus())
     )
     const kv = Context.get(services, DistKv)
-    const backend = backendFor(kv, Effect.runForkWith(yield* Effect.context()))
+    const fork = Effect.runForkWith(yield* Effect.context())
+    let backend = backendFor(kv, fork)
+    const findBackend = () => backend.kv === findCurrent(kv) ? backend : backend = backendFor(kv, fork)
     const insecure = insecureRedis || insecureHttp
     const gate = yield* openGate(backend, host, { insecure, operatorToken, rateLimit, trustLoopback })
     const logInFor = yield* openLogins(gate, redisPassword, plan.password)
@@ -80,7 +89,7 @@ export const withRedis = <Services>(
     const readLevel = (): number => findNodeCalls(kv)?.readLevel() ?? 0
     const findInstantReads = () => findNodeCalls(kv)?.instantReads
     const memory = { budget, capacity, maxMemory, machineBytes: totalmem() }
-    const parts = { ...memory, channels, run, readLevel, findInstantReads, wallMs: () => Date.now() }
+    const parts = { ...memory, channels, run, readLevel, findBackend, findInstantReads, wallMs: () => Date.now() }
     const forClients = { stop, outageTimeoutMs, closeSubscribers: plan.closeSubscribers }
     const replica = yield* startReplica({ ...parts, ...forClients, pieceBytes, leastLogBytes }).pipe(
       Effect.provideService(DistKv, kv),

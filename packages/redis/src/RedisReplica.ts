@@ -12,6 +12,7 @@ import { Claims } from "./replication/Claims.ts"
 import { DiskRoom } from "./replication/DiskRoom.ts"
 import { ForeignKeys } from "./replication/ForeignKeys.ts"
 import { HealthReports } from "./replication/HealthReports.ts"
+import { makeCheck } from "./replication/makeCheck.ts"
 import { MaxMemory, type MemoryOptions } from "./replication/MaxMemory.ts"
 import { OwnerReports } from "./replication/OwnerReports.ts"
 import type { JournalSizes, Parts } from "./replication/Parts.ts"
@@ -40,7 +41,6 @@ export interface RedisReplica extends Pick<Forwarder, "accept" | "countWorkers">
   readonly readDetails: Effect.Effect<RedisDetails | null>
 }
 
-const checkMs = 250
 /** When the node closes, its clients get this long for their answers, and the owner for its batch and its hand-over. */
 const drainMs = 2000
 const resignMs = 8000
@@ -84,18 +84,7 @@ export const startReplica = Effect.fnUntraced(function*(
   const [readTime, readOwner] = [() => redisClock.read(), () => forwarder.owner]
   const reports = new OwnerReports({ ...options, nodeId, fork, now, readTime, readOwner })
 
-  const check = Effect.flatMap(Effect.delay(kv.status, checkMs), (status) => {
-    succession.check(status)
-    reports.check()
-    peers.announce(forwarder.size)
-    const lacksOwner = forwarder.owner === null && succession.problem !== null
-    const warnings = [...redisClock.check(status, forwarder.owner, lacksOwner), ...maxMemory.takeWarnings()]
-    for (const warning of warnings) fork(Effect.logWarning(warning))
-    const isLoading = replayer.isLoading || redisClock.isVoterLoading
-    const isOwnerComing = status.ready.leader && (forwarder.awaitsWelcome || isLoading)
-    forwarder.checkLimits(isOwnerComing ? null : succession.problem)
-    return foreignKeys.check(status.revision)
-  })
+  const check = makeCheck({ ...parts, foreignKeys, fork, forwarder, peers, reports, succession })
   for (const loop of [forwarder.sendPackets, succession.followLog, succession.findOwners, Effect.forever(check)]) {
     yield* Effect.forkScoped(loop)
   }

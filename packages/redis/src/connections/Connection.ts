@@ -194,8 +194,9 @@ export class Connection {
       this.#close()
       return this.#loginProblem
     }
+    if (outage === null || this.#phase === "closed") return null
     const isWaiting = this.remote.size > 0 || this.remote.state.isSubscribed
-    if (outage === null || this.#phase === "closed" || !isWaiting) return null
+    if (!isWaiting) return null
     const { code, reason } = outage
     const limitMs = Math.min(this.#host.outageTimeoutMs, code === null ? Infinity : Limits.lastingFailureMs)
     if (this.#patience.countOutage(elapsedMs) < limitMs) return null

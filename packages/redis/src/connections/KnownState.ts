@@ -2,14 +2,7 @@
 import { findCommand } from "../commands/Table.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import { type RawRequest, toRequest } from "../protocol/RawRequest.ts"
-import {
-  byKind,
-  type ClientState,
-  listIfAny,
-  type PartialState,
-  type StateChange,
-  subscriptionKinds
-} from "../state/ClientState.ts"
+import { byKind, type ClientState, listIfAny, type PartialState, type StateChange } from "../state/ClientState.ts"
 
 /** Its memory, with that of the strings and the array. */
 export const measureRequest = (request: RawRequest): number =>
@@ -30,7 +23,8 @@ export class KnownState {
   #transaction: { readonly requests: Array<Request>; refused: boolean } | undefined
 
   get isSubscribed(): boolean {
-    return subscriptionKinds.some((kind) => this.#subscribed[kind].size > 0)
+    const { channels, patterns, shardChannels } = this.#subscribed
+    return channels.size + patterns.size + shardChannels.size > 0
   }
 
   read(): ClientState {

@@ -36,6 +36,7 @@ export class HealthReports {
   readonly #reports = new Map<string, Health & { readonly arrivedAt: number }>()
   /** Those that wait for this replica's report. A long script must not let questions pile up. */
   readonly #askers = new Set<string>()
+  #polledAt = -Infinity
 
   constructor(parts: HealthParts) {
     this.#parts = parts
@@ -49,9 +50,14 @@ export class HealthReports {
     })
   }
 
+  /** True while the answer to a question would still be fresh. */
+  get isPolling(): boolean {
+    return this.#parts.now() - this.#polledAt <= freshMs
+  }
+
   /** Asks a member, which may be this one. Returns its answer to an earlier call, if that is still fresh. */
   poll(id: string): Health | undefined {
-    const now = this.#parts.now()
+    const now = this.#polledAt = this.#parts.now()
     for (const [peer, { arrivedAt }] of this.#reports) if (now - arrivedAt > freshMs) this.#reports.delete(peer)
     this.#send(id, { _tag: "HealthQuestion" })
     return this.#reports.get(id)

@@ -28,7 +28,8 @@ type Letter =
   | { readonly _tag: "InspectionQuestion"; readonly wanted: Wanted }
   | { readonly _tag: "Inspection" } & RedisReport
 
-const askMs = 1000
+/** The pauses between two questions. The second applies after so long without findings, commands and changes. */
+const [askMs, quietMs] = [1000, 5000]
 /** Details are reused for this long, however many pages ask. The answer is awaited for at most `answerMs`. */
 const [reuseMs, answerMs] = [500, 2000]
 /** The commands have the thread to themselves for this long after each slice of a walk. */
@@ -49,6 +50,8 @@ export class OwnerReports {
   /** As the owner: the replicas that wait for each kind of report. A long script must not let questions pile up. */
   readonly #askers: Record<Wanted, Set<string>> = { findings: new Set(), details: new Set() }
   #isWalking = false
+  #activity = 0
+  #activeAt = -Infinity
   /** When each kind of finding was last present. */
   readonly #seenAt = new Map<string, number>()
 
@@ -57,9 +60,12 @@ export class OwnerReports {
     parts.channels.addLetterReader((peer, bytes) => this.#take(peer, JSON.parse(Buffer.from(bytes).toString())))
   }
 
-  /** Call it regularly. */
-  check(): void {
-    this.#ask("findings", askMs)
+  /** Call it regularly. `activity` is a number that changes with the store, and with this replica's commands. */
+  check(activity: number): void {
+    const now = this.#parts.now()
+    if (activity !== this.#activity || this.findings.length > 0) this.#activeAt = now
+    this.#activity = activity
+    this.#ask("findings", now - this.#activeAt < quietMs ? askMs : quietMs)
   }
 
   /** Null if there is no owner, or if it has never answered. While it is busy, its last details are returned. */

@@ -66,6 +66,12 @@ export class RedisClock {
     return [...this.#voters.reports.values()].some(({ isLoading }) => isLoading)
   }
 
+  /** True if the wall clock has jumped since the last `check`. */
+  get hasJumped(): boolean {
+    this.read()
+    return this.#hasJumped
+  }
+
   /** The last report of each other voter, if there is one. */
   listReports(status: Status): Array<Report | undefined> {
     return listOtherVoters(status).map(({ id }) => this.#voters.reports.get(id))

@@ -10,8 +10,8 @@ import type Koffi from "koffi"
 import { isOwnThread } from "../options/OwnThread.ts"
 
 const MiB = 1024 * 1024
-/** The use is read this often in a tight container, and otherwise. */
-const checkMs = { tight: 100, usual: 500 }
+/** The use is read this often in a tight container, in another one, and without a limit. */
+const checkMs = { tight: 100, usual: 500, unlimited: 3000 }
 /** Memory is given back when its use has grown by so much. A container is tight when it is two thirds full. */
 const growthBytes = { tight: 12 * MiB, usual: 64 * MiB }
 const tightShare = 2 / 3
@@ -26,7 +26,7 @@ export const trimOnGrowth = Effect.fnUntraced(function*(
 ): Effect.fn.Return<never> {
   const judge = (used: number) => used > tightShare * containerBytes ? "tight" : "usual"
   for (let least = readUse();;) {
-    yield* Effect.sleep(checkMs[judge(least)])
+    yield* Effect.sleep(checkMs[containerBytes === Infinity ? "unlimited" : judge(least)])
     const used = readUse()
     const isDue = used - least >= growthBytes[judge(used)]
     if (isDue) yield* trim

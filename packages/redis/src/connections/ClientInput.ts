@@ -68,8 +68,8 @@ export class ClientInput implements InputShare {
   }
 
   wake(): void {
-    this.isPaused = this.#demand === "none" || !this.#buffers.mayRead(this, this.#demand === "ahead")
-    this.#setPaused(this.isPaused)
+    const isPaused = this.#demand === "none" || !this.#buffers.mayRead(this, this.#demand === "ahead")
+    if (isPaused !== this.isPaused) this.#setPaused(this.isPaused = isPaused)
   }
 
   close(): void {

@@ -1,5 +1,5 @@
 /** What one client has not read yet. A large published message is one buffer for all the sockets that send it. */
-import type { Hold, Output, Text } from "../forwarding/Messages.ts"
+import type { Hold, Output, PublishedRange, Text } from "../forwarding/Messages.ts"
 import { findReference, measureReferred, skipReference } from "../forwarding/ReplyReference.ts"
 import { largeBytes, release } from "../protocol/LargeBuffers.ts"
 import type { ClientBuffers } from "./ClientBuffers.ts"
@@ -17,10 +17,12 @@ export interface Piece {
 }
 
 export interface OutputTarget {
-  /** Calls `written` later, when the system has taken the bytes. */
-  readonly write: (text: Text, written: () => void) => void
-  /** Is called after each write that has ended. `bytes` is above 0 when the owner is to be told of them. */
-  readonly onRead: (bytes: number) => void
+  /** Returns true if the system has taken a string at once. Otherwise it calls `written` later, when that is done. */
+  readonly write: (text: Text, written: () => void) => boolean
+  /** The owner is to be told that the client has read so much. */
+  readonly reportRead: (bytes: number) => void
+  /** Is called after each write that had to wait. */
+  readonly onWritten: () => void
   readonly now: () => number
 }
 
@@ -37,7 +39,8 @@ export const shareMessage = (text: Text): Piece =>
 /** The size of an `Output` as its client gets it. */
 export const measureOutput = (output: Output<Text>, messages: ReadonlyArray<Piece>): number => {
   let bytes = output.texts[0].length + measureReferred(output)
-  for (const [, first, count] of output.published ?? []) {
+  if (output.published === undefined) return bytes
+  for (const [, first, count] of output.published) {
     for (let i = first; i < first + count; i++) bytes += messages[i]!.text.length
   }
   return bytes
@@ -45,10 +48,10 @@ export const measureOutput = (output: Output<Text>, messages: ReadonlyArray<Piec
 
 /** Puts the messages of an `Output` in their places between its replies. */
 const arrangeOutput = (
-  { published, texts: [text] }: Output<Text>,
+  text: Text,
+  published: ReadonlyArray<PublishedRange>,
   messages: ReadonlyArray<Piece>
 ): Array<Piece> => {
-  if (published === undefined) return [toPiece(text)]
   const replies = typeof text === "string" ? text : text.toString("latin1")
   const pieces: Array<Piece> = []
   let [small, offset] = ["", 0]
@@ -96,34 +99,41 @@ export class ClientOutput {
       this.write(toPiece(held.texts[0]))
     }
     const rest = reference === undefined ? output : skipReference(output)
-    for (const piece of arrangeOutput(rest, messages)) this.write(piece)
+    if (rest.published === undefined) this.write(toPiece(rest.texts[0]))
+    else for (const piece of arrangeOutput(rest.texts[0], rest.published, messages)) this.write(piece)
     return true
   }
 
   write(piece: Piece): void {
     const { length } = piece.text
     if (length === 0) return
-    if (this.unreadBytes === 0) this.readAt = this.#target.now()
     const write = { piece }
-    this.#waiting.add(write)
-    this.#count(piece, 1)
-    piece.users++
-    this.#target.write(piece.text, () => {
+    const isDone = this.#target.write(piece.text, () => {
       const isOpen = this.#waiting.delete(write)
       if (isOpen) this.#count(piece, -1)
       if (--piece.users === 0) free(piece)
       if (!isOpen) return
-      this.readAt = this.#target.now()
-      const unreported = this.#unreportedBytes + length
-      this.#unreportedBytes = unreported < readStepBytes ? unreported : 0
-      this.#target.onRead(unreported - this.#unreportedBytes)
+      this.#noteRead(length)
+      this.#target.onWritten()
     })
+    if (isDone) return this.#noteRead(length)
+    if (this.unreadBytes === 0) this.readAt = this.#target.now()
+    this.#waiting.add(write)
+    this.#count(piece, 1)
+    piece.users++
   }
 
   /** The socket is destroyed. */
   drop(): void {
     for (const { piece } of this.#waiting) this.#count(piece, -1)
     this.#waiting.clear()
+  }
+
+  #noteRead(bytes: number): void {
+    this.readAt = this.#target.now()
+    const unreported = this.#unreportedBytes + bytes
+    this.#unreportedBytes = unreported < readStepBytes ? unreported : 0
+    if (unreported >= readStepBytes) this.#target.reportRead(unreported)
   }
 
   #count(piece: Piece, change: 1 | -1): void {

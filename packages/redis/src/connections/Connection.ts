@@ -62,11 +62,11 @@ export class Connection {
     this.#host = host
     this.#patience = new Patience(host.now)
     this.#input = new ClientInput(host.buffers, this.remote, socket.setPaused)
-    const onRead = (bytes: number): void => {
-      if (bytes > 0) this.remote.reportRead(bytes)
+    const reportRead = (bytes: number): void => this.remote.reportRead(bytes)
+    const onWritten = (): void => {
       if (this.#input.next !== undefined) this.#readRequests()
     }
-    this.#output = new ClientOutput(host.buffers, { write: socket.write, now: host.now, onRead })
+    this.#output = new ClientOutput(host.buffers, { write: socket.write, now: host.now, reportRead, onWritten })
   }
 
   get bufferedBytes(): number {

@@ -24,7 +24,10 @@ const begin = (fork = runSilently) => {
     const connection = forwarder.accept({
       addresses: {},
       logIn: () => Effect.succeed(isLoggedIn ? permit : "refused"),
-      write: (_, written) => void socket.unread.push(written),
+      write: (_, written) => {
+        socket.unread.push(written)
+        return false
+      },
       setPaused: (isPaused) => void (socket.isPaused = isPaused),
       end: () => {},
       destroy: () => void (socket.isClosed = true)

@@ -41,7 +41,10 @@ export class Peer {
     this.connection = forwarder.accept({
       addresses: { address },
       logIn: () => Effect.succeed(permit),
-      write: (text, written) => void this.unread.push({ text, written }),
+      write: (text, written) => {
+        this.unread.push({ text, written })
+        return false
+      },
       setPaused: (isPaused) => void (this.#isPaused = isPaused),
       end: close,
       destroy: close

@@ -67,15 +67,17 @@ export class SimClient {
       this.#isClosed = true
       this.tell()
     }
-    const write = (bytes: string | Buffer, written: () => void): void => {
+    const write = (bytes: string | Buffer, written: () => void): boolean => {
       const buffer = typeof bytes === "string" ? Buffer.from(bytes, "latin1") : bytes
       for (let parsed, at = 0; (parsed = parseReply(buffer, at)) !== undefined; at = parsed.end) {
         this.replies.push(toPlain(parsed.reply))
         this.onReply?.(this.replies.at(-1)!)
       }
-      if (this.unread === null) host.after(0, written)
-      else this.unread.push(written)
+      const isDone = this.unread === null && typeof bytes === "string"
+      if (this.unread !== null) this.unread.push(written)
+      else if (!isDone) host.after(0, written)
       this.tell()
+      return isDone
     }
     this.#host = host
     this.connection = replica.accept({ addresses: {}, logIn, write, setPaused: () => {}, end: close, destroy: close })!

@@ -58,7 +58,9 @@ export class ClientInput implements InputShare {
 
   /** Counts the input, and pauses or resumes the socket. Call it after each change. */
   regulate(demand: Demand): void {
-    const [buffers, next, remote] = [this.#buffers, this.next, this.#remote]
+    const { next } = this
+    const buffers = this.#buffers
+    const remote = this.#remote
     const nextBytes = next === undefined || next instanceof ProtocolError ? 0 : measureRequest(next)
     buffers.count(this, this.#parser.bytes + nextBytes + remote.state.bytes, remote.bytes)
     this.#demand = demand

@@ -89,7 +89,9 @@ export class RemoteClient {
 
   /** Sends what the owner has not got yet, if it is ready for that. */
   send(): void {
-    const [id, last, end] = [this.#id, this.#last, this.#end]
+    const id = this.#id
+    const last = this.#last
+    const end = this.#end
     if (!this.#isOpen || !this.#link.takesRequests()) return
     for (; last.sent < last.answered + this.size; last.sent++) {
       const texts = this.#unanswered[last.sent - last.answered]!

@@ -34,8 +34,9 @@ export class EarlyReads {
     for (let i = first; step > 0 && i <= end; i += step) uncommitted.add(request[i]!)
   }
 
-  noteExecution({ lastCommand, transaction }: Client, [, script = ""]: Request, hasWritten: boolean): void {
+  noteExecution({ lastCommand, transaction }: Client, request: Request, hasWritten: boolean): void {
     if ((lastCommand !== "evalsha" && lastCommand !== "eval") || transaction !== undefined) return
+    const script = request[1] ?? ""
     if (this.readingScripts.size >= mostScripts) this.readingScripts.clear()
     if (hasWritten) this.readingScripts.delete(script)
     else if (script.length <= mostScriptBytes) this.readingScripts.add(script)

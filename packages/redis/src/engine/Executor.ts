@@ -189,6 +189,7 @@ class Executor implements Engine {
   }
 
   takeChangedClients(): Array<number> {
+    if (this.server.changedClients.size === 0) return []
     const ids = [...this.server.changedClients]
     this.server.changedClients.clear()
     return ids

@@ -97,7 +97,7 @@ export class Backlog {
   }
 
   confirm(message: Confirm): void {
-    for (const bytes of this.#outputs.confirm(message)) this.#travellingBytes -= bytes
+    this.#outputs.confirm(message, (bytes) => this.#travellingBytes -= bytes)
   }
 
   /** The channel has closed, so no publisher waits for it any more. */
@@ -106,6 +106,7 @@ export class Backlog {
   }
 
   #count(unread: Unread, sign: 1 | -1): void {
-    this.#weights[unread.isSubscriber ? "subscribers" : "replies"] += sign * weigh(unread)
+    if (unread.isSubscriber) this.#weights.subscribers += sign * weigh(unread)
+    else this.#weights.replies += sign * weigh(unread)
   }
 }

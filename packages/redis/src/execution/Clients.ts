@@ -15,6 +15,8 @@ import { ServedRuns } from "./ServedRuns.ts"
 /** What a delivery of a shared message adds to the size of a batch. */
 const referenceBytes = 64
 
+const noChanges: ReadonlyMap<ServedClient, StateChange> = new Map()
+
 export class Clients implements Omit<EngineHost, "log"> {
   readonly outbox: Outbox
   readonly runs: ServedRuns
@@ -32,7 +34,7 @@ export class Clients implements Omit<EngineHost, "log"> {
   /** The clients that have got stored replies in this batch. Their replicas need their whole states. */
   readonly #resumed = new Set<ServedClient>()
   /** The clients whose state the last batch may have changed. */
-  #changed: ReadonlyMap<ServedClient, unknown> = new Map()
+  #changed: ReadonlyMap<ServedClient, unknown> = noChanges
 
   constructor(engine: () => Engine, { budget = largestBudget }: Pick<EngineOptions, "budget">) {
     this.#engine = engine
@@ -91,8 +93,10 @@ export class Clients implements Omit<EngineHost, "log"> {
   /** Executes one request of each ready client in turn, while `goesOn` returns true after it. */
   execute(now: () => number, goesOn: (request: Request, channel: number) => boolean): void {
     this.#removeClosed()
-    if (this.#heldBack.size > 0) this.#ready = new Set([...this.#heldBack, ...this.#ready])
-    this.#heldBack.clear()
+    if (this.#heldBack.size > 0) {
+      this.#ready = new Set([...this.#heldBack, ...this.#ready])
+      this.#heldBack.clear()
+    }
     // A set's iterator also visits what is added meanwhile.
     for (const client of this.#ready) {
       this.#ready.delete(client)
@@ -212,10 +216,12 @@ export class Clients implements Omit<EngineHost, "log"> {
     this.outbox.add(client)
   }
 
-  #takeStateChanges(): Map<ServedClient, StateChange> {
+  #takeStateChanges(): ReadonlyMap<ServedClient, StateChange> {
     const engine = this.#engine()
+    const ids = engine.takeChangedClients()
+    if (ids.length === 0 && this.#resumed.size === 0) return noChanges
     const changes = new Map<ServedClient, StateChange>()
-    for (const id of engine.takeChangedClients()) changes.set(this.#byId.get(id)!, engine.takeStateChange(id))
+    for (const id of ids) changes.set(this.#byId.get(id)!, engine.takeStateChange(id))
     for (const client of this.#resumed) {
       if (client.replica.clients.has(client)) changes.set(client, { state: engine.stateOf(client.id) })
     }

@@ -35,7 +35,7 @@ export class Inbox {
       this.#deferredIds.clear()
       for (const [channel, message] of this.#deferred.splice(0)) this.#deliver(channel, message, now)
     }
-    for (const [channel, packet] of inputs) {
+    for (const { 0: channel, 1: packet } of inputs) {
       for (const message of packet === null ? [null] : decodePacket(packet) as ReadonlyArray<ToOwner>) {
         if (isCommitting && message?._tag === "Request") this.#engine().noteWaiting(message.texts)
         if (!isCommitting || !this.#mustWait(channel, message)) this.#deliver(channel, message, now)

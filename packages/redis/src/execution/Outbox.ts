@@ -23,6 +23,8 @@ export interface BatchOutput {
 /** Holding replies takes a round trip, so it must save more than this, and more than the batch's changes take. */
 const leastSavedBytes = 4096
 
+const unchanged: StateChange = {}
+
 const post = (outputs: Outputs, { replica: { channel } }: ServedClient, message: ToReplica): void => {
   const messages = outputs.get(channel)
   if (messages === undefined) outputs.set(channel, [message])
@@ -53,7 +55,7 @@ export class Outbox {
 
   /** The last batch is committed, and its output has been sent. */
   beginBatch(): void {
-    if (this.#awaitingCommit.size > 0) this.#awaitingCommit = new Set(this.#withOutput)
+    if (this.#awaitingCommit.size > 0) this.#awaitingCommit = this.isEmpty ? new Set() : new Set(this.#withOutput)
   }
 
   /** Notes that the client has output. That waits for the commit, unless all of it `isIndependent`. */
@@ -86,9 +88,9 @@ export class Outbox {
 
   /** Ends a batch, and stores the replies of its writes. Only a batch with changes of keys has early output. */
   take(states: ReadonlyMap<ServedClient, StateChange>, changedBytes: number): BatchOutput {
-    for (const client of states.keys()) this.add(client)
+    if (states.size > 0) { for (const client of states.keys()) this.add(client) }
     const early = changedBytes > 0 ? this.takeEarly() : undefined
-    const outputs: Outputs = new Map(this.#runs.takeRegistrations().map(([channel, one]) => [channel, [one]]))
+    const outputs: Outputs = this.#runs.takeRegistrations()
     const holds: Outputs = new Map()
     const holders = this.#chooseHolders(changedBytes)
     for (const client of this.#withOutput) {
@@ -135,6 +137,7 @@ export class Outbox {
     client.published = undefined
     client.answered = 0
     this.#withOutput.delete(client)
-    return { _tag: "Output", id, texts: [text], published, answered, close, hasGap, isEarly, ...change }
+    const { partial, state } = change ?? unchanged
+    return { _tag: "Output", id, texts: [text], published, answered, close, hasGap, isEarly, state, partial }
   }
 }

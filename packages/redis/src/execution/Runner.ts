@@ -149,7 +149,9 @@ export class Runner {
 
   runBatch(inputs: ReadonlyArray<Input>, { diskLimit, keyLimit, storesReplies, time: now, voters }: Conditions): Batch {
     const { elapsedMs, monotonicMs } = this.#options
-    const [engine, clients, began] = [this.#engine, this.#clients, elapsedMs()]
+    const engine = this.#engine
+    const clients = this.#clients
+    const began = elapsedMs()
     const readTime = (): number => now + Math.floor(elapsedMs() - began)
     const readers = new Set<number>()
     clients.beginBatch(now)
@@ -160,18 +162,21 @@ export class Runner {
     if (storesReplies) clients.runs.register()
     if (engine.nextTickAt() <= now) engine.tick(now)
     const end = monotonicMs() + batchMs
-    clients.execute(readTime, ([name], channel) => {
+    clients.execute(readTime, (request, channel) => {
+      const name = request[0]
       if (!isNamed(name, "publish") && !isNamed(name, "ping") && !isNamed(name, "spublish")) readers.add(channel)
       return engine.pendingBytes < batchEffectBytes && clients.outbox.bytes < batchOutputBytes && monotonicMs() < end
     })
     const { early, holds, outputs } = clients.takeOutput()
     clients.runs.removeUnneeded(now)
+    const answers = this.#encode(outputs, readers)
     return {
-      ...this.#encode(outputs, readers),
+      packets: answers.packets,
+      readers: answers.readers,
       effects: engine.takeEffects(),
       early: early === undefined || early.size === 0 ? undefined : this.#encode(early, early.keys()),
       holds: holds.size === 0 ? [] : this.#encode(holds, []).packets,
-      flushes: this.#flushes.splice(0),
+      flushes: this.#flushes.length === 0 ? [] : this.#flushes.splice(0),
       idleMs: clients.hasReady ? 0 : Math.max(0, engine.nextTickAt() - readTime()),
       isAskedToResign: this.#inbox.isAskedToResign,
       stats: this.#readStats()
@@ -242,6 +247,6 @@ export class Runner {
 
   #readStats(): RunnerStats {
     const { bytesPerMs, keyBytes: roomBytes } = this.#findRoom()
-    return { ...this.#engine.stats(), bytesPerMs, roomBytes }
+    return Object.assign(this.#engine.stats(), { bytesPerMs, roomBytes })
   }
 }

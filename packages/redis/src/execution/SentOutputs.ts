@@ -4,10 +4,11 @@ class Sequence<Item> {
   readonly items: Array<Item> = []
   #confirmed = 0
 
-  confirm(count: number): Array<Item> {
+  confirm(count: number, take: (item: Item) => void): void {
+    if (count <= this.#confirmed) return
     const items = this.items.splice(0, count - this.#confirmed)
     this.#confirmed += items.length
-    return items
+    for (const item of items) take(item)
   }
 }
 
@@ -24,8 +25,9 @@ export class SentOutputs<Item> {
     items.push(item)
   }
 
-  /** Returns the items that have been confirmed by this. */
-  confirm({ earlyOutputs = 0, outputs }: Confirm): Array<Item> {
-    return this.#ordinary.confirm(outputs).concat(this.#early.confirm(earlyOutputs))
+  /** Passes on the items that have been confirmed by this. */
+  confirm({ earlyOutputs = 0, outputs }: Confirm, take: (item: Item) => void): void {
+    this.#ordinary.confirm(outputs, take)
+    this.#early.confirm(earlyOutputs, take)
   }
 }

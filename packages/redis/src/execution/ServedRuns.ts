@@ -13,7 +13,7 @@
 import { maxStoredReplyBytes } from "../connections/Limits.ts"
 import type { Engine } from "../engine/Engine.ts"
 import type { MessageId } from "../forwarding/DeliveredMessages.ts"
-import type { Confirm, Hello, Registration } from "../forwarding/Messages.ts"
+import type { Confirm, Hello, Registration, ToReplica } from "../forwarding/Messages.ts"
 import { referTo } from "../forwarding/ReplyReference.ts"
 import {
   describeSubscribed,
@@ -87,19 +87,22 @@ export class ServedRuns {
 
   /** Call it before each batch's requests, from level 2 on. */
   register(): void {
-    for (const [channel, run] of this.#byChannel) {
-      if (run.standing !== "new" && run.standing !== "postponed") continue
+    this.#byChannel.forEach((run, channel) => {
+      if (run.standing !== "new" && run.standing !== "postponed") return
       if (this.#roomBytes >= 0) {
         this.#engine().changeRuns(["addRun", run.id, Math.ceil(run.outageTimeoutMs)])
         this.#decide(channel, run, "registered")
       } else if (run.standing === "new") this.#decide(channel, run, "postponed")
-    }
+    })
   }
 
-  takeRegistrations(): Array<[channel: number, Registration]> {
-    const all = [...this.#registrations]
+  /** Returns them as the first messages for their channels. */
+  takeRegistrations(): Map<number, Array<ToReplica>> {
+    const outputs = new Map<number, Array<ToReplica>>()
+    if (this.#registrations.size === 0) return outputs
+    for (const [channel, one] of this.#registrations) outputs.set(channel, [one])
     this.#registrations.clear()
-    return all
+    return outputs
   }
 
   /** `stored` is set if the client has written after its request `answered`. A replica of 0.5.0 has no run. */
@@ -132,11 +135,11 @@ export class ServedRuns {
   confirm(channel: number, message: Confirm): void {
     const run = this.#byChannel.get(channel)
     if (run === undefined) return
-    for (const { replies, upTo } of run.unconfirmed.confirm(message)) {
-      if (upTo <= replies.confirmed) continue
+    run.unconfirmed.confirm(message, ({ replies, upTo }) => {
+      if (upTo <= replies.confirmed) return
       replies.confirm(upTo)
       if ((this.#findStored(run, replies.client)?.last ?? Infinity) <= upTo) run.obsolete.add(replies.client)
-    }
+    })
   }
 
   leave(channel: number): void {
@@ -193,6 +196,7 @@ export class ServedRuns {
     const engine = this.#engine()
     if (engine.pendingBytes === 0 || this.#roomBytes < Infinity) return
     for (const { id, obsolete } of this.#byChannel.values()) {
+      if (obsolete.size === 0) continue
       for (const client of obsolete) engine.changeRuns(["forgetReplies", id, client])
       obsolete.clear()
     }

@@ -37,7 +37,7 @@ class Lane implements LaneReceiver {
   #ownNotice = 0
   readonly #send: (frame: Uint8Array) => void
   readonly #channels: Channels
-  readonly #open = new Map<number, { readonly receiver: LaneReceiver; readonly parts: Array<Uint8Array> }>()
+  readonly #open = new Map<number, { readonly receiver: LaneReceiver; parts: Array<Uint8Array> }>()
   #lastNumber = 0
 
   constructor(peer: string, send: (frame: Uint8Array) => void, channels: Channels) {
@@ -72,8 +72,11 @@ class Lane implements LaneReceiver {
       return accept === null ? this.#write(Kind.close, number) : this.#add(number, accept)
     }
     if (kind !== Kind.part && kind !== Kind.lastPart) return this.#remove(number)
-    open.parts.push(frame.subarray(headerBytes))
-    if (kind === Kind.lastPart) open.receiver.receive(joinBytes(open.parts.splice(0)))
+    const { parts } = open
+    parts.push(frame.subarray(headerBytes))
+    if (kind === Kind.part) return
+    open.parts = []
+    open.receiver.receive(joinBytes(parts))
   }
 
   closed(): void {
@@ -85,7 +88,11 @@ class Lane implements LaneReceiver {
       if (this.isLoopback && this.#open.has(number)) return this.#open.get(-number)?.receiver.receive(packet)
       for (let at = 0; at < packet.length && this.#open.has(number); at += partBytes) {
         const end = at + partBytes
-        this.#write(end < packet.length ? Kind.part : Kind.lastPart, number, packet.subarray(at, end))
+        this.#write(
+          end < packet.length ? Kind.part : Kind.lastPart,
+          number,
+          packet.length > partBytes ? packet.subarray(at, end) : packet
+        )
       }
       release(packet)
     }

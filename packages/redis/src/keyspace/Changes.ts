@@ -35,14 +35,17 @@ export class Changes {
 
   /** `growth` is the memory that the effect has added. */
   add(database: number, effect: Effect, growth: number): void {
-    const [kind, key, bytes] = [effect[0], writtenKey(effect), sizeOfEffect(effect)]
+    const kind = effect[0]
+    const key = writtenKey(effect)
+    const bytes = sizeOfEffect(effect)
     this.count++
     this.effectBytes += bytes
     if (kind === "addScript" || kind === "deleteScript") this.scriptCount++
     if (!deletingKinds.has(kind)) this.addedBytes += Math.max(kind === "swap" ? 0 : growth, bytes)
     if (effect[0] === "swap") this.writes.push([database], [effect[1]])
     if (key === undefined) return
-    const [written, last] = [effect[0] === "rename" ? effect[2] : database, this.writes.at(-1)]
+    const written = effect[0] === "rename" ? effect[2] : database
+    const last = this.writes.at(-1)
     if (last?.[0] !== written || last[1] !== key) this.writes.push([written, key])
   }
 }

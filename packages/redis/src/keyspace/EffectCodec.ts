@@ -85,7 +85,7 @@ export class EffectWriter {
     this.key = undefined
   }
 
-  /** Returns what was written, in memory of its own, and starts anew. */
+  /** Returns a copy of what was written, and starts anew. */
   take(): Uint8Array | undefined {
     const written = this.length === 0 ? undefined : this.fields.takeArray()
     this.cutTo(0)

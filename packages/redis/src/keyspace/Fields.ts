@@ -1,5 +1,6 @@
 /** Writes and reads the fields that effects and packed values are made of. */
 import { type Bytes, readBytes, writeBytes } from "../protocol/Bytes.ts"
+import { allocate } from "../protocol/joinBytes.ts"
 import { InvalidEffects } from "./Effect.ts"
 
 const usualCapacity = 64 * 1024
@@ -37,9 +38,10 @@ export class FieldWriter {
     this.length = this.buffer.writeBigUInt64BE(BigInt.asUintN(64, id), this.length)
   }
 
-  /** Returns what was written, in memory of its own, and starts anew. */
+  /** Returns a copy of what was written, and starts anew. */
   takeArray(): Uint8Array {
-    const written = new Uint8Array(this.buffer.subarray(0, this.length))
+    const written = allocate(this.length)
+    this.buffer.copy(written, 0, 0, this.length)
     this.cutTo(0)
     return written
   }

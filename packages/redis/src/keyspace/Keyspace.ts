@@ -58,6 +58,8 @@ export interface KeyListener {
  */
 export class Keyspace {
   readonly databases: ReadonlyArray<Database> = Array.from({ length: databaseCount }, (_, i) => new Database(this, i))
+  /** The first databases, up to the last one that was ever changed. Each batch adds them up, and most need only one. */
+  readonly used: Array<Database> = []
   /** The sources by their SHA-1. */
   readonly scripts: Dictionary<Bytes> = new Dictionary()
   readonly runs: RunTable = new RunTable()
@@ -90,13 +92,15 @@ export class Keyspace {
   }
 
   get size(): number {
-    return this.databases.reduce((sum, db) => sum + db.table.entries.size, 0)
+    return this.used.reduce((sum, db) => sum + db.table.entries.size, 0)
   }
 
   /** One of the sums of `Usage`, for all keys and scripts. */
   measure(sum: Exclude<keyof Usage, "count">): number {
     let bytes = this.scriptBytes
-    for (const db of this.databases) bytes += db.table.usage[sum]
+    for (const { table: { usage } } of this.used) {
+      bytes += sum === "bytes" ? usage.bytes : sum === "imageBytes" ? usage.imageBytes : usage.unpackedBytes
+    }
     return bytes
   }
 
@@ -167,7 +171,7 @@ export class Keyspace {
   }
 
   private apply(db: Database, effect: Effect, log?: UndoLog): void {
-    const { table } = db
+    const { table } = this.use(db.index)
     if (effect[0] === "flush" || effect[0] === "swap" || effect[0] === "deleteGroup") this.groupLosses++
     switch (effect[0]) {
       case "delete":
@@ -178,12 +182,12 @@ export class Keyspace {
         return table.setDeadline(entry, effect[2])
       }
       case "rename":
-        return this.rename(table, effect[1], this.databases[effect[2]]?.table ?? mismatch(), effect[3], log)
+        return this.rename(table, effect[1], this.use(effect[2]).table, effect[3], log)
       case "flush":
         db.table = new KeyTable()
         return log?.add(step(() => db.table = table))
       case "swap": {
-        const other = this.databases[effect[1]] ?? mismatch()
+        const other = this.use(effect[1])
         db.table = other.table
         other.table = table
         return log?.add(step(() => this.apply(db, effect)))
@@ -199,6 +203,11 @@ export class Keyspace {
       default:
         return this.applyToValue(table, effect, log)
     }
+  }
+
+  private use(index: number): Database {
+    while (this.used.length <= index) this.used.push(this.databases[this.used.length] ?? mismatch())
+    return this.used[index]!
   }
 
   private findToChange(table: KeyTable, key: Bytes): Entry | undefined {

@@ -6,8 +6,13 @@ import type { Entry } from "./Values.ts"
 const samplesPerDatabase = 16
 
 /** The first time at which some key is expired, or `Infinity`. */
-export const nextExpiry = ({ databases }: Keyspace): number =>
-  databases.reduce((first, db) => Math.min(first, (db.table.expiring.at(0)?.deadline ?? Infinity) + 1), Infinity)
+export const nextExpiry = ({ used }: Keyspace): number => {
+  let first = Infinity
+  for (const { table: { expiring } } of used) {
+    if (expiring.size > 0) first = Math.min(first, expiring.at(0)!.deadline + 1)
+  }
+  return first
+}
 
 /** Returns how many keys it has deleted. */
 export const deleteExpired = ({ databases }: Keyspace, limit: number): number => {

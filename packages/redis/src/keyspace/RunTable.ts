@@ -148,10 +148,12 @@ export class RunTable {
 
 const addReplies = (
   earlier: StoredClient | undefined,
-  [, , , confirmed, from, to, text, database, protocol, name, watching]: Extract<RunChange, { 0: "storeReplies" }>
+  change: Extract<RunChange, { 0: "storeReplies" }>
 ): StoredClient => {
+  // Unlike an array's pattern, an object's needs no iterator.
+  const { 3: confirmed, 4: from, 5: to, 6: text, 7: database, 8: protocol, 9: name, 10: watching } = change
   if (from > to || database >= databaseCount || (protocol !== 2 && protocol !== 3)) mismatch()
-  const replies = earlier?.last === from ? earlier.replies.filter((one) => one.to > confirmed) : []
+  const replies = earlier?.last === from && from > confirmed ? earlier.replies.filter((one) => one.to > confirmed) : []
   if (from < to) replies.push({ from, to, text })
   return { last: to, replies, settings: [database, protocol, name, watching] }
 }

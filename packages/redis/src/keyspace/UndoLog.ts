@@ -37,6 +37,7 @@ export class UndoLog {
   }
 
   clear(): void {
-    this.fullPages.length = this.page.length = 0
+    if (this.fullPages.length > 0) this.fullPages.length = 0
+    if (this.page.length > 0) this.page = []
   }
 }

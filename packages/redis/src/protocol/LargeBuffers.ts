@@ -3,8 +3,8 @@
 /** For smaller ones, a copy and the collector are cheaper. */
 export const largeBytes: number = 48 * 1024
 
-const isLargeAndWhole = ({ buffer, length }: Uint8Array): boolean =>
-  length >= largeBytes && length === buffer.byteLength
+const isLargeAndWhole = (bytes: Uint8Array): boolean =>
+  bytes.length >= largeBytes && bytes.length === bytes.buffer.byteLength
 
 /** Frees the memory of a large buffer, which is empty afterwards. */
 export const release = (bytes: Uint8Array): void => {

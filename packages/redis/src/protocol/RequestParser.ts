@@ -52,8 +52,11 @@ export class RequestParser {
 
   /** The parser keeps the chunk, which must not change afterwards, and frees a large one when it has read it. */
   push(chunk: Buffer): void {
-    this.chunks.push(chunk)
-    this.chunkBytes += chunk.length
+    if (this.buffer === noBytes && this.chunks.length === 0) this.buffer = chunk
+    else {
+      this.chunks.push(chunk)
+      this.chunkBytes += chunk.length
+    }
   }
 
   /** The next request, or undefined if it is not complete. After an error, it returns that error for good. */

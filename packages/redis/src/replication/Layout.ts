@@ -11,7 +11,7 @@
  */
 import type { Entry } from "@distkv/core"
 import { Data, Effect, Schema } from "effect"
-import { joinBytes } from "../protocol/joinBytes.ts"
+import { allocate, joinBytes } from "../protocol/joinBytes.ts"
 
 export const formatVersion = 1
 
@@ -121,7 +121,12 @@ export function* splitRecord(record: Uint8Array, pieceBytes: number): Generator<
   const step = pieceBytes - headerBytes
   for (let at = 0; at < record.length; at += step) {
     const flags = (at === 0 ? Flag.first : 0) | (at + step >= record.length ? Flag.last : 0)
-    yield Buffer.concat([Uint8Array.of(formatVersion, flags), record.subarray(at, at + step)])
+    const part = record.length > step ? record.subarray(at, at + step) : record
+    const piece = allocate(headerBytes + part.length)
+    piece[0] = formatVersion
+    piece[1] = flags
+    piece.set(part, headerBytes)
+    yield piece
   }
 }
 
@@ -135,7 +140,7 @@ export class RecordAssembler {
 
   /** Returns the record that the piece completes, if any. */
   add({ key, value }: Entry): Uint8Array | JournalDamaged | undefined {
-    const [version, flags = Infinity] = value
+    const { 0: version, 1: flags = Infinity } = value
     const isFirst = (flags & Flag.first) !== 0
     if (version !== formatVersion || flags > Flag.first + Flag.last || !(isFirst || this.isWithinRecord)) {
       return unreadable(`the store's key ${key}`)

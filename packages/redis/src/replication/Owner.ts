@@ -150,8 +150,14 @@ export class Owner {
         }
 
         replayer.position = null
-        const limits = { diskLimit: room.limit, keyLimit: maxMemory.limit }
-        const conditions = { ...limits, time: clock.read(), storesReplies, voters: this.#voters }
+        const time = clock.read()
+        const conditions = {
+          diskLimit: room.limit,
+          keyLimit: maxMemory.limit,
+          time,
+          storesReplies,
+          voters: this.#voters
+        }
         gathering.updateRoster(this.#confirmedAt)
         const inputs = this.#replicas.inputs.splice(0)
         const round = reader.expectsRound(inputs) ? this.#fence.beginRound() : undefined

@@ -45,7 +45,7 @@ export class Reader {
   /** Sends the replies if that needs no round of contact, and returns whether it did. */
   sendIfProved(answers: Answers): boolean {
     const reads = this.#parts.findInstantReads()
-    const isProved = answers.readers.every(([channel, term]) => {
+    const isProved = answers.readers.every(({ 0: channel, 1: term }) => {
       const id = this.#replicas.peerOf(channel)
       const witness = id === undefined || term === null ? undefined : { id, term }
       return this.#fence.isAt(reads?.readRevision(ownerKey, witness))
@@ -65,7 +65,8 @@ export class Reader {
    */
   expectsRound(inputs: ReadonlyArray<Input>): boolean {
     const { findInstantReads, nodeId } = this.#parts
-    const [channel = 0, packet = null] = inputs.length === 1 ? inputs[0]! : []
+    if (inputs.length !== 1) return false
+    const { 0: channel, 1: packet } = inputs[0]!
     return packet !== null && this.#replicas.peerOf(channel) === nodeId && hasReads(packet) &&
       findInstantReads()?.readRevision(ownerKey) === undefined
   }

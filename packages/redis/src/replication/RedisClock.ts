@@ -80,8 +80,9 @@ export class RedisClock {
   /** Redis' time in whole milliseconds. A jump of this replica's clock is noticed before any command sees it. */
   read(): number {
     const wallMs = this.#parts.wallMs()
-    const jump = Math.round(wallMs - this.#parts.now() - this.#wallBase)
-    this.#wallBase = wallMs - this.#parts.now()
+    const wallBase = wallMs - this.#parts.now()
+    const jump = Math.round(wallBase - this.#wallBase)
+    this.#wallBase = wallBase
     if (Math.abs(jump) > jumpMs) {
       // Alone, it follows its clock as Redis does, unless the jump has corrected that clock.
       const isCorrection = Math.abs(this.#offset - jump) < Math.abs(this.#offset)

@@ -112,7 +112,7 @@ export class ServedReplicas {
   }
 
   send({ packets }: Pick<Answers, "packets">): void {
-    for (const [number, packet] of packets) this.#replicas.get(number)?.channel.send(packet)
+    for (const { 0: number, 1: packet } of packets) this.#replicas.get(number)?.channel.send(packet)
   }
 
   /** Sends a message to those of the members that have been welcomed. */

@@ -50,12 +50,14 @@ export class Owner {
   readonly #parts: Parts
   readonly #fence: Fence
   readonly #hasWork = Latch.makeUnsafe(true)
-  /** It yields, so that the packets of one turn of the event loop form one batch. */
-  readonly #nextWork = Effect.andThen(this.#hasWork.await, Effect.yieldNow)
+  /** True while this node's own replica delivers a packet, which it does at the end of a turn of the event loop. */
+  #isTurnOver = false
+  /** It waits for that end, so that the packets of one turn form one batch. */
+  readonly #nextWork = Effect.flatMap(this.#hasWork.await, () => this.#isTurnOver ? Effect.void : Effect.yieldNow)
   readonly #replicas = new ServedReplicas(
     () => this.#parts.now(),
     () => this.#hasWork.openUnsafe(),
-    () => this.#reader?.isCommitting === true ? this.#reader.noteInput() : this.#hasWork.openUnsafe()
+    (sender) => this.#noteInput(sender)
   )
   /** Set while it serves. */
   #reader: Reader | undefined
@@ -194,6 +196,13 @@ export class Owner {
       }
     }
   )
+
+  #noteInput(sender: string | null): void {
+    if (this.#reader?.isCommitting === true) return this.#reader.noteInput()
+    this.#isTurnOver = sender === this.#parts.nodeId
+    this.#hasWork.openUnsafe()
+    this.#isTurnOver = false
+  }
 
   /** The guards keep the log free of gaps and overwrites, even if somebody has changed its keys. */
   readonly #append = Effect.fnUntraced(

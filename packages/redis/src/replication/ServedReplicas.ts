@@ -28,10 +28,11 @@ export class ServedReplicas {
   readonly #now: () => number
   readonly #replicas = new Map<number, Replica>()
   readonly #onChange: () => void
-  readonly #onInput: () => void
+  /** The sender is null if a channel has closed. */
+  readonly #onInput: (sender: string | null) => void
   #lastNumber = 0
 
-  constructor(now: () => number, onChange: () => void, onInput: () => void = onChange) {
+  constructor(now: () => number, onChange: () => void, onInput: (sender: string | null) => void = onChange) {
     this.#now = now
     this.#onInput = onInput
     this.#onChange = onChange
@@ -66,7 +67,7 @@ export class ServedReplicas {
       replica.phase = "joined"
       replica.inputAt = this.#now()
       this.inputs.push([number, packet])
-      this.#onInput()
+      this.#onInput(packet === null ? null : channel.peer)
     }
     const receive = (packet: Uint8Array | null): void => {
       if (packet !== null && isReceipt(packet)) replica.receipts.take(this.#now())

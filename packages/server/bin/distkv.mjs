@@ -16,7 +16,7 @@ import { fileURLToPath, pathToFileURL } from "node:url"
 import { setFlagsFromString } from "node:v8"
 import { findInheritedStdio } from "./descriptors.mjs"
 import { findInvalidText } from "./encoding.mjs"
-import { chooseBufferOption, chooseHeapOptions } from "./tuning.mjs"
+import { chooseBufferOption, chooseCodeOptions, chooseHeapOptions } from "./tuning.mjs"
 
 // Log rotation sends SIGUSR1. Without a handler, Node would open its debugger, which asks for no token.
 if (process.platform !== "win32") process.on("SIGUSR1", () => undefined)
@@ -84,7 +84,10 @@ const runsCommand = ["lock", "elect", "run"].includes(command) && process.argv.i
 const servesRedis = command === "run" || process.env["DISTKV_REDIS"] !== undefined ||
   process.argv.some((argument) => /^--redis(=|$)/.test(argument))
 // Redis' keys take about half of a container.
-const heapOptions = chooseHeapOptions(givenOptions, (process.constrainedMemory?.() ?? 0) / (servesRedis ? 2 : 1))
+const v8Options = [
+  ...chooseHeapOptions(givenOptions, (process.constrainedMemory?.() ?? 0) / (servesRedis ? 2 : 1)),
+  ...chooseCodeOptions(givenOptions, process.versions.node)
+]
 
 /** Commands that only call a cluster. All others work on files. */
 const callsOnly = ["get", "set", "delete", "list", "compact", "status", "member", "transfer", "bench"].includes(command)
@@ -106,7 +109,7 @@ const canRestart = () =>
 
 /** Runs the program on another Node, passes signals on, and ends as the program does. */
 const runOn = (node) => {
-  const options = runsNodes ? heapOptions : []
+  const options = runsNodes ? v8Options : []
   const child = spawn(node, [...options, self, ...process.argv.slice(2)], {
     stdio: findInheritedStdio()
   })
@@ -134,10 +137,10 @@ const runOn = (node) => {
 }
 
 if (isNewEnough(process.versions.node)) {
-  if (heapOptions.length > 0 && canRestart()) {
+  if (v8Options.length > 0 && canRestart()) {
     try {
       // The last option also covers the time before the handler above exists.
-      const options = [...process.execArgv, ...heapOptions, "--disable-sigusr1"]
+      const options = [...process.execArgv, ...v8Options, "--disable-sigusr1"]
       process.execve(process.execPath, [process.execPath, ...options, self, ...process.argv.slice(2)])
     } catch {
       // Replacing the process is not allowed here, so it runs without the options.

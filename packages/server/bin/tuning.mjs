@@ -49,3 +49,20 @@ export const chooseBufferOption = (given, nodeVersion) => {
   const isKnown = major >= 24 && major <= 26
   return isKnown && !listNames(given).some((name) => name.endsWith(option)) ? `--${option}` : undefined
 }
+
+/**
+ * These keep the compiled code of a node that is called rarely, and optimise it sooner. They are returned only for the
+ * Node versions that are known to have them, because others would not start.
+ *
+ * V8's memory reducer stays on: without it, the memory of flushed Redis keys is not given back to the system.
+ * @param {ReadonlyArray<string>} given
+ * @param {string} nodeVersion
+ */
+export const chooseCodeOptions = (given, nodeVersion) => {
+  const major = Number.parseInt(nodeVersion, 10)
+  if (major < 22 || major > 26) return []
+  /** @param {ReadonlyArray<string>} options */
+  const listSubjects = (options) => listNames(options).map((name) => name.replace(/^--(no-?)?/, ""))
+  const wanted = ["--no-flush-bytecode", "--invocation-count-for-turbofan=1000"]
+  return wanted.filter((option) => !listSubjects(given).includes(listSubjects([option])[0]))
+}

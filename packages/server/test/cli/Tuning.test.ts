@@ -3,6 +3,7 @@ import { assert, describe, it } from "@effect/vitest"
 
 const tuning: {
   readonly chooseHeapOptions: (given: ReadonlyArray<string>, memoryLimit: number | undefined) => ReadonlyArray<string>
+  readonly chooseCodeOptions: (given: ReadonlyArray<string>, nodeVersion: string) => ReadonlyArray<string>
   readonly chooseBufferOption: (given: ReadonlyArray<string>, nodeVersion: string) => string | undefined
 } = await import(new URL("../../bin/tuning.mjs", import.meta.url).href)
 
@@ -15,6 +16,15 @@ describe("the options of V8", () => {
     }
     assert.deepStrictEqual(sizes(2 ** 28), ["--max-semi-space-size=8"])
     assert.deepStrictEqual(sizes(2 ** 24), ["--max-semi-space-size=1"])
+  })
+
+  it("keep compiled code on the versions of Node that can, unless the user has decided", () => {
+    const all = ["--no-flush-bytecode", "--invocation-count-for-turbofan=1000"]
+    const chosen = ["20.19.0", "22.13.0", "26.15.1", "27.0.0"].map((version) => tuning.chooseCodeOptions([], version))
+    assert.deepStrictEqual(chosen, [[], all, all, []])
+    assert.deepStrictEqual(tuning.chooseCodeOptions(all, "24.2.0"), [])
+    assert.deepStrictEqual(tuning.chooseCodeOptions(["--flush-bytecode"], "24.2.0"), all.slice(1))
+    assert.deepStrictEqual(tuning.chooseCodeOptions(["--invocation_count_for_turbofan=5"], "24.2.0"), all.slice(0, 1))
   })
 
   it("count buffers as heap on the versions of Node that can, unless the user has decided", () => {

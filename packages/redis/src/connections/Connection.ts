@@ -62,11 +62,11 @@ export class Connection {
     this.#host = host
     this.#patience = new Patience(host.now)
     this.#input = new ClientInput(host.buffers, this.remote, socket.setPaused)
-    const onRead = (bytes: number): void => {
-      if (bytes > 0) this.remote.reportRead(bytes)
+    const reportRead = (bytes: number): void => this.remote.reportRead(bytes)
+    const onWritten = (): void => {
       if (this.#input.next !== undefined) this.#readRequests()
     }
-    this.#output = new ClientOutput(host.buffers, { write: socket.write, now: host.now, onRead })
+    this.#output = new ClientOutput(host.buffers, { write: socket.write, now: host.now, reportRead, onWritten })
   }
 
   get bufferedBytes(): number {
@@ -194,8 +194,9 @@ export class Connection {
       this.#close()
       return this.#loginProblem
     }
+    if (outage === null || this.#phase === "closed") return null
     const isWaiting = this.remote.size > 0 || this.remote.state.isSubscribed
-    if (outage === null || this.#phase === "closed" || !isWaiting) return null
+    if (!isWaiting) return null
     const { code, reason } = outage
     const limitMs = Math.min(this.#host.outageTimeoutMs, code === null ? Infinity : Limits.lastingFailureMs)
     if (this.#patience.countOutage(elapsedMs) < limitMs) return null

@@ -7,11 +7,11 @@
  *     beside      A commit is in progress. It waits for packets, runs their reads, and sends the replies.
  *     finishing   The commit has ended. It sends the replies that it has, and the next batch waits for that.
  */
-import { Effect, Fiber, Latch } from "effect"
+import { Effect, Latch } from "effect"
 import type { RunnerFailed } from "../execution/CallRunner.ts"
 import type { Input } from "../execution/Inbox.ts"
 import type { Answers } from "../execution/Runner.ts"
-import { hasReads } from "../forwarding/Messages.ts"
+import { hasReads } from "../forwarding/Packets.ts"
 import { Alarm } from "./Alarm.ts"
 import type { CommitError, Fence } from "./Fence.ts"
 import { ownerKey } from "./Layout.ts"
@@ -23,9 +23,6 @@ import type { ServedReplicas } from "./ServedReplicas.ts"
  * are the packets with scripts, and all of a replica of 0.5.0.
  */
 const lookMs = 5
-
-/** A check of the fence by a transaction, which is in progress. */
-export type Round = Fiber.Fiber<unknown, CommitError>
 
 export class Reader {
   isCommitting = false
@@ -48,7 +45,7 @@ export class Reader {
   /** Sends the replies if that needs no round of contact, and returns whether it did. */
   sendIfProved(answers: Answers): boolean {
     const reads = this.#parts.findInstantReads()
-    const isProved = answers.readers.every(([channel, term]) => {
+    const isProved = answers.readers.every(({ 0: channel, 1: term }) => {
       const id = this.#replicas.peerOf(channel)
       const witness = id === undefined || term === null ? undefined : { id, term }
       return this.#fence.isAt(reads?.readRevision(ownerKey, witness))
@@ -58,8 +55,8 @@ export class Reader {
   }
 
   /** `round` must have begun after the requests had arrived. */
-  sendAfterRound(answers: Answers, round?: Round): Effect.Effect<void, CommitError> {
-    return Effect.map(round === undefined ? this.#fence.confirm : Fiber.join(round), () => this.#replicas.send(answers))
+  sendAfterRound(answers: Answers, round = this.#fence.confirm): Effect.Effect<void, CommitError> {
+    return Effect.map(round, () => this.#replicas.send(answers))
   }
 
   /**
@@ -68,7 +65,8 @@ export class Reader {
    */
   expectsRound(inputs: ReadonlyArray<Input>): boolean {
     const { findInstantReads, nodeId } = this.#parts
-    const [channel = 0, packet = null] = inputs.length === 1 ? inputs[0]! : []
+    if (inputs.length !== 1) return false
+    const { 0: channel, 1: packet } = inputs[0]!
     return packet !== null && this.#replicas.peerOf(channel) === nodeId && hasReads(packet) &&
       findInstantReads()?.readRevision(ownerKey) === undefined
   }

@@ -66,6 +66,12 @@ export class RedisClock {
     return [...this.#voters.reports.values()].some(({ isLoading }) => isLoading)
   }
 
+  /** True if the wall clock has jumped since the last `check`. */
+  get hasJumped(): boolean {
+    this.read()
+    return this.#hasJumped
+  }
+
   /** The last report of each other voter, if there is one. */
   listReports(status: Status): Array<Report | undefined> {
     return listOtherVoters(status).map(({ id }) => this.#voters.reports.get(id))
@@ -74,8 +80,9 @@ export class RedisClock {
   /** Redis' time in whole milliseconds. A jump of this replica's clock is noticed before any command sees it. */
   read(): number {
     const wallMs = this.#parts.wallMs()
-    const jump = Math.round(wallMs - this.#parts.now() - this.#wallBase)
-    this.#wallBase = wallMs - this.#parts.now()
+    const wallBase = wallMs - this.#parts.now()
+    const jump = Math.round(wallBase - this.#wallBase)
+    this.#wallBase = wallBase
     if (Math.abs(jump) > jumpMs) {
       // Alone, it follows its clock as Redis does, unless the jump has corrected that clock.
       const isCorrection = Math.abs(this.#offset - jump) < Math.abs(this.#offset)

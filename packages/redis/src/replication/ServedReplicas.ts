@@ -3,15 +3,8 @@ import { Latch } from "effect"
 import type { Input } from "../execution/Inbox.ts"
 import type { Answers, Runner } from "../execution/Runner.ts"
 import type { Channel, UseChannel } from "../forwarding/Channels.ts"
-import {
-  decodePacket,
-  encodePacket,
-  isReceipt,
-  isRoster,
-  type Roster,
-  type ToReplica,
-  type Welcome
-} from "../forwarding/Messages.ts"
+import type { Roster, ToReplica, Welcome } from "../forwarding/Messages.ts"
+import { decodePacket, encodePacket, isReceipt, isRoster } from "../forwarding/Packets.ts"
 import { Receipts } from "./Receipts.ts"
 
 interface Replica {
@@ -35,10 +28,11 @@ export class ServedReplicas {
   readonly #now: () => number
   readonly #replicas = new Map<number, Replica>()
   readonly #onChange: () => void
-  readonly #onInput: () => void
+  /** The sender is null if a channel has closed. */
+  readonly #onInput: (sender: string | null) => void
   #lastNumber = 0
 
-  constructor(now: () => number, onChange: () => void, onInput: () => void = onChange) {
+  constructor(now: () => number, onChange: () => void, onInput: (sender: string | null) => void = onChange) {
     this.#now = now
     this.#onInput = onInput
     this.#onChange = onChange
@@ -73,7 +67,7 @@ export class ServedReplicas {
       replica.phase = "joined"
       replica.inputAt = this.#now()
       this.inputs.push([number, packet])
-      this.#onInput()
+      this.#onInput(packet === null ? null : channel.peer)
     }
     const receive = (packet: Uint8Array | null): void => {
       if (packet !== null && isReceipt(packet)) replica.receipts.take(this.#now())
@@ -93,7 +87,7 @@ export class ServedReplicas {
       if (replica.phase !== "new") continue
       const isSeamless = awaited.includes(replica.channel.peer)
       replica.phase = isSeamless ? "promised" : "welcomed"
-      replica.channel.send(encodePacket([{ _tag: "Welcome", isSeamless, givesIds: true, ...facts }]))
+      replica.channel.send(encodePacket([{ _tag: "Welcome", isSeamless, givesIds: true, takesBinary: true, ...facts }]))
     }
   }
 
@@ -119,7 +113,7 @@ export class ServedReplicas {
   }
 
   send({ packets }: Pick<Answers, "packets">): void {
-    for (const [number, packet] of packets) this.#replicas.get(number)?.channel.send(packet)
+    for (const { 0: number, 1: packet } of packets) this.#replicas.get(number)?.channel.send(packet)
   }
 
   /** Sends a message to those of the members that have been welcomed. */

@@ -1,6 +1,6 @@
 /** Simulated nodes that serve Redis with the production code, and clients for them. */
-import { type ClusterId, DistKv, NoLeader, StorageFull } from "@distkv/core"
-import { findNodeCalls } from "@distkv/core/internal"
+import { type ClusterId, DistKv, NoLeader, StorageFull, type Txn, type WriteOptions } from "@distkv/core"
+import { type Backend, backendFor, findNodeCalls, inFiber, type Run } from "@distkv/core/internal"
 import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { Clock, Effect, Layer, Logger, type Scope } from "effect"
 import type { Connection } from "../../src/connections/Connection.ts"
@@ -16,6 +16,7 @@ import { parseReply } from "../../src/protocol/ReplyParser.ts"
 import { type RedisReplica, startReplica } from "../../src/RedisReplica.ts"
 import type { JournalSizes } from "../../src/replication/Parts.ts"
 import type { EvictionPolicy } from "../../src/state/EngineOptions.ts"
+import { callThroughMailbox } from "./callThroughMailbox.ts"
 import { ChannelWatch } from "./ChannelWatch.ts"
 import { actAsOlder, knownTo050, knownTo060 } from "./OlderReplica.ts"
 import { type Host, SimLanes } from "./SimLanes.ts"
@@ -66,15 +67,17 @@ export class SimClient {
       this.#isClosed = true
       this.tell()
     }
-    const write = (bytes: string | Buffer, written: () => void): void => {
+    const write = (bytes: string | Buffer, written: () => void): boolean => {
       const buffer = typeof bytes === "string" ? Buffer.from(bytes, "latin1") : bytes
       for (let parsed, at = 0; (parsed = parseReply(buffer, at)) !== undefined; at = parsed.end) {
         this.replies.push(toPlain(parsed.reply))
         this.onReply?.(this.replies.at(-1)!)
       }
-      if (this.unread === null) host.after(0, written)
-      else this.unread.push(written)
+      const isDone = this.unread === null && typeof bytes === "string"
+      if (this.unread !== null) this.unread.push(written)
+      else if (!isDone) host.after(0, written)
       this.tell()
+      return isDone
     }
     this.#host = host
     this.connection = replica.accept({ addresses: {}, logIn, write, setPaused: () => {}, end: close, destroy: close })!
@@ -110,7 +113,7 @@ export class RedisCluster {
   readonly calls: Partial<Record<keyof Runner, number>> = {}
   /** How often the replicas have listed keys of the store. */
   lists = 0
-  /** How often owners have checked their fence by a txn. */
+  /** How often owners have checked their fence by a round of Raft. */
   fenceChecks = 0
   /** While this is set, pieces wait before they are committed. */
   holdsPieces = false
@@ -223,7 +226,9 @@ export class RedisCluster {
       }
       const readLevel = (): number => findNodeCalls(kv)!.readLevel()
       const findInstantReads = () => findNodeCalls(kv)!.instantReads
+      const backend = this.#interceptBackend(id, kv, Effect.runForkWith(yield* Effect.context()))
       const parts = {
+        findBackend: () => backend,
         channels,
         run,
         readLevel,
@@ -233,7 +238,7 @@ export class RedisCluster {
       const capacity = options.gauge?.(id).capacity ?? { containerBytes: Infinity, heapBytes: Infinity }
       const sizes = { pieceBytes, leastLogBytes, budget, maxMemory: options.maxMemory, capacity }
       const replica = yield* startReplica({ ...parts, ...sizes, stop, outageTimeoutMs, closeSubscribers }).pipe(
-        Effect.provideService(DistKv, this.#intercept(id, kv)),
+        Effect.provideService(DistKv, this.#intercept(kv)),
         Effect.provideService(Logger.CurrentLoggers, new Set([...yield* Logger.CurrentLoggers, findDefects]))
       )
       this.lanes.add({ id, host, takeLane: channels.takeLane })
@@ -243,18 +248,21 @@ export class RedisCluster {
     })
   }
 
-  #intercept(id: string, kv: DistKv["Service"]): DistKv["Service"] {
+  #intercept(kv: DistKv["Service"]): DistKv["Service"] {
     const list = new Proxy(kv.list, {
       apply: (...call) => {
         this.lists++
         return Reflect.apply(...call)
       }
     })
-    const txn: typeof kv.txn = (request, options) => {
-      const [piece] = request.then?.flatMap((op) => "set" in op && /\d$/.test(op.set.key) ? op.set.key : []) ?? []
-      if (request.then?.length === 0) this.fenceChecks++
-      if (piece === undefined) return kv.txn(request, options)
-      if (this.holdsPieces) return Effect.delay(Effect.suspend(() => txn(request, options)), 5)
+    const status = Effect.map(kv.status, (own) => ({ ...own, clusterId: this.clusterId as ClusterId ?? own.clusterId }))
+    return { ...kv, list, status }
+  }
+
+  #interceptBackend(id: string, kv: DistKv["Service"], run: Run): Backend {
+    const backend = backendFor(kv, run)
+    const commit = (request: Txn, options: WriteOptions | undefined, piece: string): ReturnType<typeof kv.txn> => {
+      if (this.holdsPieces) return Effect.delay(Effect.suspend(() => commit(request, options, piece)), 5)
       if (this.refusesPieces) return Effect.fail(new StorageFull({ message: "no room" }))
       if (this.failingPieces > 0) {
         this.failingPieces--
@@ -266,10 +274,21 @@ export class RedisCluster {
         this.sim.world.after(0, () => this.afterPiece?.(id, piece))
         return Effect.sleep(0.1)
       })
-      return Effect.tap(kv.txn(request, options), callHook)
+      const txn: ReturnType<typeof kv.txn> = Effect.callback((resume) => void backend.txn(request, options, resume))
+      return Effect.tap(txn, callHook)
     }
-    const status = Effect.map(kv.status, (own) => ({ ...own, clusterId: this.clusterId as ClusterId ?? own.clusterId }))
-    return { ...kv, list, txn, status }
+    return {
+      ...backend,
+      get: (...call) => {
+        this.fenceChecks++
+        return backend.get(...call)
+      },
+      txn: (request, options, done) => {
+        const [piece] = request.then?.flatMap((op) => "set" in op && /\d$/.test(op.set.key) ? op.set.key : []) ?? []
+        if (piece === undefined) return backend.txn(request, options, done)
+        return inFiber(run, () => commit(request, options, piece), done)
+      }
+    }
   }
 
   #makeRunner(id: string, clock: Clock.Clock, options: RedisClusterOptions): CallRunner {
@@ -292,6 +311,7 @@ export class RedisCluster {
       }
     })
     this.runners.set(id, runner)
+    const callRunner = callThroughMailbox(runner)
     return (name, ...args) =>
       Effect.suspend(() => {
         if (name === "reset") this.deadRunners.delete(id)
@@ -300,7 +320,7 @@ export class RedisCluster {
         const delayMs = random.exponential(0.5) + (name === "apply" ? this.applyMs : 0)
         const batchMs = name === "runBatch" ? this.nextBatchMs : 0
         this.nextBatchMs -= batchMs
-        return Effect.as(Effect.sleep(delayMs + batchMs), Reflect.apply(runner[name], runner, args) as never)
+        return Effect.as(Effect.sleep(delayMs + batchMs), callRunner(name, args) as never)
       })
   }
 }

@@ -2,8 +2,9 @@
  * A node's lifecycle: it runs until it is closed or one of its fibers fails. Then all requests that still wait are
  * answered, and new ones are refused.
  */
-import { Cause, Deferred, Duration, Effect, Exit, type Fiber, Queue, type Scope } from "effect"
+import { Cause, Deferred, Duration, Effect, type Fiber, type Scope } from "effect"
 import { isStorageFailed, Shutdown, StorageFailed } from "../DistKvError.ts"
+import type { Inbox } from "../raft/roles/Inbox.ts"
 import type { NodeMessage } from "../raft/roles/NodeMessage.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Assembly } from "./Assembly.ts"
@@ -11,7 +12,6 @@ import type { Checkpointer } from "./Checkpointer.ts"
 import { AnnounceClose } from "./PortOptions.ts"
 
 export interface Lifecycle {
-  readonly inbox: Queue.Queue<NodeMessage>
   readonly offer: (message: NodeMessage) => void
   /** The error for new calls; null while the node serves. */
   readonly refusal: () => Shutdown | StorageFailed | null
@@ -37,20 +37,19 @@ interface Startable extends Lifecycle {
   ) => Effect.Effect<Started, never, R | Scope.Scope>
 }
 
-export const make: Effect.Effect<Startable> = Effect.gen(function*() {
-  const inbox = yield* Queue.unbounded<NodeMessage>()
+export const make = Effect.fnUntraced(function*(inbox: Inbox): Effect.fn.Return<Startable> {
   const stopped = yield* Deferred.make<void, StorageFailed>()
   const announceClose = yield* AnnounceClose
   let refusal: Shutdown | StorageFailed | null = null
   let closing = false
   // After the node has stopped, nothing reads its inbox, although its transport may still be open.
   const offer = (message: NodeMessage): void => {
-    if (refusal === null) Queue.offerUnsafe(inbox, message)
+    if (refusal === null) inbox.offer(message)
   }
   const stop = (node: Waiting, reason: Shutdown | StorageFailed): void => {
     if (refusal !== null) return
     refusal = reason
-    settleAll(node, unreadOf(inbox), reason)
+    settleAll(node, inbox.takeAll(), reason)
     Deferred.doneUnsafe(stopped, reason._tag === "StorageFailed" ? Effect.fail(reason) : Effect.void)
   }
   const start = Effect.fnUntraced(function*<R>(
@@ -83,7 +82,6 @@ export const make: Effect.Effect<Startable> = Effect.gen(function*() {
     return { fail }
   })
   return {
-    inbox,
     offer,
     refusal: () => refusal,
     isClosing: () => closing,
@@ -110,16 +108,6 @@ const close = Effect.fnUntraced(function*(
   yield* Effect.timeoutOption(idle, patience)
   yield* Effect.catch(lastCheckpoint, (error) => Effect.logError(`the last checkpoint failed: ${error.message}`))
 })
-
-/** Takes all messages that no role has read. */
-const unreadOf = (inbox: Queue.Queue<NodeMessage>): ReadonlyArray<NodeMessage> => {
-  const unread: Array<NodeMessage> = []
-  while (true) {
-    const next = Queue.takeUnsafe(inbox)
-    if (next === undefined || Exit.isFailure(next)) return unread
-    unread.push(next.value)
-  }
-}
 
 /** The storage's own failure, or a new one for a defect of the program, which stops the node too. */
 const failureOf = (cause: Cause.Cause<StorageFailed>): StorageFailed => {

@@ -17,6 +17,7 @@ import { type OpenTransport, Transport } from "../ports/Transport.ts"
 import type { Permit } from "../raft/leases/Permit.ts"
 import type { ReplicaSettings } from "../raft/membership/ReplicaState.ts"
 import { Admission } from "../raft/roles/Admission.ts"
+import { Inbox } from "../raft/roles/Inbox.ts"
 import { Observer } from "../raft/roles/Observer.ts"
 import { play } from "../raft/roles/play.ts"
 import { founding } from "../raft/rules/Reconfiguration.ts"
@@ -36,11 +37,12 @@ import { beginPledge, introduce, makeReplicaState } from "./ReplicaStart.ts"
 import { offerSkipping } from "./Skipping.ts"
 import * as Snapshots from "./Snapshots.ts"
 import { TurnWork } from "./TurnWork.ts"
+import { makeWakeups } from "./Wakeups.ts"
 
 /** The program's version, which other nodes and operators can see. */
 export const version = "0.6.0"
 
-export interface RaftNode extends Omit<Assembly, "roles">, Omit<Lifecycle.Lifecycle, "inbox">, Lifecycle.Started {
+export interface RaftNode extends Omit<Assembly, "roles">, Lifecycle.Lifecycle, Lifecycle.Started {
   /** Calls wait for the node on this clock. The caller's may be a `TestClock` that stands still. */
   readonly clock: Clock.Clock
   /** Runs work for a call that has no fiber. It is interrupted when the node closes. */
@@ -72,7 +74,9 @@ export const make = Effect.fnUntraced(function*(
   const random = yield* Random.Random
   const recovered = yield* (yield* LogStore).recover
   const drawn = yield* identify(settings, recovered, replica !== null)
-  const { inbox, offer, start, ...lifecycle } = yield* Lifecycle.make
+  const wakeups = yield* makeWakeups
+  const inbox = new Inbox(wakeups)
+  const { offer, start, ...lifecycle } = yield* Lifecycle.make(inbox)
   const admission = new Admission(settings.limits)
   const timing = timingAndLimits(settings)
   const linkClosed = (peer: NodeId): void => offer({ _tag: "LinkClosed", peer })
@@ -85,6 +89,7 @@ export const make = Effect.fnUntraced(function*(
   const tasks = yield* BackgroundTasks.make(offer)
   const timed = (beganAt: number, ms: number): void => state.diskSpeed.noteCommit(beganAt, ms)
   const committer = yield* Committer.make(settings.commitTimeout, commitSizeOf(settings), tasks.persisted, timed)
+    .pipe(wakeups.dispatchQueues)
   const bytesPerSecond = settings.limits.snapshotBytesPerSecond
   const snapshots = yield* Snapshots.make({ offer, clusterId: () => state.clusterId, bytesPerSecond })
   const { roles, state, storeClock, watches }: Assembly = assemble({

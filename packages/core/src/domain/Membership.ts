@@ -83,8 +83,11 @@ export const hasFeature = (membership: Membership, name: Feature): boolean =>
 export const levelOf = (membership: Membership): number => hasFeature(membership, "level") ? membership.level ?? 1 : 0
 
 /** The ids of the voters, in order of id. */
-export const voterIds = (membership: Membership): ReadonlyArray<NodeId> =>
-  membership.members.filter((member) => member.standing === "voter").map((member) => member.id)
+export const voterIds = (membership: Membership): ReadonlyArray<NodeId> => {
+  const ids: Array<NodeId> = []
+  for (const { id, standing } of membership.members) if (standing === "voter") ids.push(id)
+  return ids
+}
 
 /**
  * False for two learners among replicas, which have nothing to tell each other. So links grow with the number of

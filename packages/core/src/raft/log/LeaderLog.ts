@@ -151,6 +151,7 @@ export class LeaderLog {
   /** Commits the entries that a quorum holds. `match` returns the last index that a node holds durably. */
   advanceCommit(match: (id: NodeId) => LogIndex): void {
     const { commit, log, membership, term } = this.node
+    if (commit === log.last) return
     const index = commitIndex({ membership, match, termAt: (at) => log.termAt(at) }, term, commit)
     if (index === commit) return
     for (let i = Math.max(commit + 1, this.firstIndex); i <= index; i++) {

@@ -25,6 +25,10 @@ const largeBytes = 64 * 1024
 export class RaftLog {
   readonly terms: TermRuns
   private ring: Array<LogEntry | undefined> = new Array(1024).fill(undefined)
+  /** For each entry of the ring: the value of `endOffset` before it was added. */
+  private offsets = new Float64Array(1024)
+  /** Grows by the size of each new entry, so that the size of the window's last entries is one difference. */
+  private endOffset = 0
   private mask = 1023
   private windowStart: LogIndex
   private bytes = 0
@@ -88,6 +92,8 @@ export class RaftLog {
     if (this.last - this.windowStart >= this.mask) this.grow()
     this.ring[entry.index & this.mask] = entry
     const size = entry.record.length + entryOverhead
+    this.offsets[entry.index & this.mask] = this.endOffset
+    this.endOffset += size
     this.bytes += size
     this.total += size
     if ((entry.index & sizeGrain) === 0 || size >= largeBytes) {
@@ -101,6 +107,7 @@ export class RaftLog {
     const isBeyondWindow = index < this.windowStart
     for (let i = this.last; i >= Math.max(index, this.windowStart); i--) this.drop(i)
     this.total -= before - this.bytes
+    this.endOffset -= before - this.bytes
     while (this.sizes.length > 0 && this.sizes.at(-1)!.index >= index) this.sizes.pop()
     if (isBeyondWindow) this.total = this.sizes.at(-1)?.total ?? 0
     this.terms.truncateFrom(index)
@@ -114,6 +121,7 @@ export class RaftLog {
     this.windowStart = entry.index
     this.ring[entry.index & this.mask] = entry
     this.bytes += entry.record.length + entryOverhead
+    this.offsets[entry.index & this.mask] = this.endOffset - this.bytes
   }
 
   /** Drops the entries up to `index`, which is in the log. */
@@ -170,11 +178,7 @@ export class RaftLog {
   /** True if the entries from `from` on are in the window, and have at most `maxBytes`. */
   endsWithin(from: LogIndex, maxBytes: number): boolean {
     if (from < this.windowStart) return false
-    let size = 0
-    for (let i = from; i <= this.last && size <= maxBytes; i = (i + 1) as LogIndex) {
-      size += this.ring[i & this.mask]!.record.length + entryOverhead
-    }
-    return size <= maxBytes
+    return from > this.last || this.endOffset - this.offsets[from & this.mask]! <= maxBytes
   }
 
   /** Drops the oldest entries up to `upTo` from the window while it is larger than `maxBytes`. */
@@ -208,9 +212,12 @@ export class RaftLog {
   private grow(): void {
     const size = this.ring.length * 2
     const ring: Array<LogEntry | undefined> = new Array(size).fill(undefined)
+    const offsets = new Float64Array(size)
     for (let i = this.windowStart; i <= this.last; i = (i + 1) as LogIndex) {
       ring[i & (size - 1)] = this.ring[i & this.mask]
+      offsets[i & (size - 1)] = this.offsets[i & this.mask]!
     }
+    this.offsets = offsets
     this.ring = ring
     this.mask = size - 1
   }

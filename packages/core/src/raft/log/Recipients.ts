@@ -10,9 +10,10 @@ import type { LogIndex } from "../../domain/Position.ts"
 import { commandIn, definitionOf } from "../../store/Commands.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { AnswerTime } from "../rules/AnswerTime.ts"
-import { maxDeferredBytes, serveQuorum, type Voter } from "../rules/Deferral.ts"
+import { isFaster, maxDeferredBytes, serveQuorum, type Voter } from "../rules/Deferral.ts"
+import { insertInOrder } from "../rules/insertInOrder.ts"
 import type { Progress } from "../rules/Progress.ts"
-import { isQuorum } from "../rules/Quorum.ts"
+import { isQuorum, majority } from "../rules/Quorum.ts"
 
 /** A leader's first entry, and those on which members act as soon as they have them, before the commit. */
 const urgentKinds: ReadonlySet<number> = new Set([
@@ -49,19 +50,13 @@ export class Recipients {
 
   /** `round` is the leader's latest. */
   begin(round: number): void {
-    const { node, progress, unanswered } = this
-    const confirm = (one: number): void => {
-      if (one <= this.confirmedRound) return
-      if (isQuorum(node.membership, (id) => id === node.id || (progress.get(id)?.round ?? 0) >= one)) {
-        this.confirmedRound = one
-      }
-    }
-    confirm(round)
+    const { node, unanswered } = this
+    this.confirm(round)
     this.ownDisk.noteAnswer(node.durable.index, node.now)
     this.ownDisk.noteSent(node.log.last, node.now)
     if (this.examined < node.log.last) this.examineEntries()
     if (unanswered === null) return
-    confirm(unanswered.round)
+    this.confirm(unanswered.round)
     if (node.commit >= unanswered.index && this.confirmedRound >= unanswered.round) this.unanswered = null
   }
 
@@ -75,29 +70,43 @@ export class Recipients {
   /** Calls `send` for those of the deferred voters that the uncommitted entries, or the unanswered round, need. */
   completeQuorum(round: number, send: (id: NodeId, progress: Progress) => void): void {
     const { commit, id: own, log, membership, now, parts } = this.node
-    const [needsEntries, needsRound] = [commit < log.last, this.confirmedRound < round]
+    const needsEntries = commit < log.last
+    const needsRound = this.confirmedRound < round
     if (!needsEntries && !needsRound) return
     const isServed = ({ next, roundTime }: Progress): boolean =>
       (!needsEntries || next > log.last) && (!needsRound || roundTime.sent === round)
+    const ids = voterIds(membership)
     const voters: Array<Voter> = []
     const isLate = now >= this.lateAt
-    for (const id of voterIds(membership)) {
-      const progress = this.progress.get(id)
+    for (const id of ids) {
       if (id === own) {
-        voters.push({ id, expectedMs: needsEntries ? this.ownDisk.estimate(now) : 0, isServed: true, isWaiting: false })
+        const expectedMs = needsEntries ? this.ownDisk.estimate(now) : 0
+        insertInOrder(voters, { id, expectedMs, isServed: true, isWaiting: false }, isFaster)
       }
+      const progress = this.progress.get(id)
       if (progress === undefined || progress.forgot) continue
       if (isLate && progress.isDeferred) send(id, progress)
       const expectedMs = Math.max(progress.roundTime.estimate(now), needsEntries ? progress.entryTime.estimate(now) : 0)
-      voters.push({ id, expectedMs, isServed: isServed(progress), isWaiting: progress.awaited >= progress.next })
+      const isWaiting = progress.awaited >= progress.next
+      insertInOrder(voters, { id, expectedMs, isServed: isServed(progress), isWaiting }, isFaster)
     }
-    const waitMs = serveQuorum(membership, voters, (id) => {
+    const waitMs = serveQuorum(majority(ids.length), voters, (id) => {
       const progress = this.progress.get(id)!
       if (progress.isDeferred) send(id, progress)
       return isServed(progress)
     })
-    if (!voters.some(({ id }) => this.progress.get(id)?.isDeferred === true)) this.unanswered = null
+    if (!ids.some(this.isDeferred)) this.unanswered = null
     else this.unanswered ??= { index: log.last, round, lateAt: now + Math.min(waitMs, parts.heartbeat) }
+  }
+
+  private readonly isDeferred = (id: NodeId): boolean => this.progress.get(id)?.isDeferred === true
+
+  private confirm(round: number): void {
+    if (round <= this.confirmedRound) return
+    const { node, progress } = this
+    if (isQuorum(node.membership, (id) => id === node.id || (progress.get(id)?.round ?? 0) >= round)) {
+      this.confirmedRound = round
+    }
   }
 
   /** Finds the new entries that all members need, and those that a follower's watches wait for. */

@@ -7,8 +7,6 @@
  * quorum do not count, and neither does the leader if its own disk is.
  */
 import type { NodeId } from "../../domain/Identity.ts"
-import type { Membership } from "../../domain/Membership.ts"
-import { isQuorum } from "./Quorum.ts"
 
 /** A larger batch would save little, and take long to send when it is needed. */
 export const maxDeferredBytes: number = 32 * 1024
@@ -24,26 +22,28 @@ export interface Voter {
   /** How long its answer will probably take. */
   readonly expectedMs: number
   /** True if it was sent everything. */
-  isServed: boolean
+  readonly isServed: boolean
   /** True if it needs the entries anyway, for a caller or a watch. */
   readonly isWaiting: boolean
 }
 
+export const isFaster = (a: Voter, b: Voter): boolean => a.expectedMs < b.expectedMs
+
 /**
- * Calls `serve` until a quorum of fast voters is served; that returns false if the voter could not get everything.
- * Returns how long to wait for their answers, in milliseconds.
+ * Calls `serve` until `quorum` fast voters are served; that returns false if the voter could not get everything.
+ * `voters` begin with the fastest. Returns how long to wait for their answers, in milliseconds.
  */
-export const serveQuorum = (membership: Membership, voters: Array<Voter>, serve: (id: NodeId) => boolean): number => {
-  const areQuorum = (counts: (voter: Voter) => boolean): boolean =>
-    isQuorum(membership, (id) => voters.some((voter) => voter.id === id && counts(voter)))
-  voters.sort((a, b) => a.expectedMs - b.expectedMs)
-  const bestMs = voters.find((last) => areQuorum(({ expectedMs }) => expectedMs <= last.expectedMs))?.expectedMs ?? 0
-  const isFast = ({ expectedMs }: Voter): boolean => bestMs > 0 && expectedMs <= fastFactor * bestMs + 1
-  voters.sort((a, b) => Number(b.isWaiting && isFast(b)) - Number(a.isWaiting && isFast(a)))
-  for (const voter of voters) {
-    if (voter.isServed) continue
-    if (areQuorum((one) => one.isServed && isFast(one))) break
-    voter.isServed = serve(voter.id)
+export const serveQuorum = (quorum: number, voters: ReadonlyArray<Voter>, serve: (id: NodeId) => boolean): number => {
+  const bestMs = voters[quorum - 1]?.expectedMs ?? 0
+  const fastMs = bestMs > 0 ? fastFactor * bestMs + 1 : -1
+  let missing = quorum
+  for (const { expectedMs, isServed } of voters) if (isServed && expectedMs <= fastMs) missing--
+  for (const { expectedMs, id, isServed, isWaiting } of voters) {
+    if (missing > 0 && !isServed && isWaiting && expectedMs <= fastMs && serve(id)) missing--
+  }
+  for (const { expectedMs, id, isServed, isWaiting } of voters) {
+    const isFast = expectedMs <= fastMs
+    if (missing > 0 && !isServed && !(isWaiting && isFast) && serve(id) && isFast) missing--
   }
   return Math.max(minWaitMs, lateFactor * bestMs)
 }

@@ -9,25 +9,31 @@ import type { NodeId } from "../../domain/Identity.ts"
 import type { Membership } from "../../domain/Membership.ts"
 import { voterIds } from "../../domain/Membership.ts"
 import type { LogIndex } from "../../domain/Position.ts"
+import { insertInOrder } from "./insertInOrder.ts"
 
 /** How many of `voters` voters make a majority. */
 export const majority = (voters: number): number => Math.floor(voters / 2) + 1
 
 /** True if the voters for which `holds` returns true are a quorum. An empty membership has no quorum. */
-export const isQuorum = (membership: Membership, holds: (id: NodeId) => boolean): boolean =>
-  majorityHolds(voterIds(membership), holds) &&
-  (membership.outgoing === null || majorityHolds(membership.outgoing, holds))
-
-const majorityHolds = (voters: ReadonlyArray<NodeId>, holds: (id: NodeId) => boolean): boolean => {
-  let count = 0
-  for (const id of voters) if (holds(id)) count++
-  return voters.length > 0 && count >= majority(voters.length)
+export const isQuorum = ({ members, outgoing }: Membership, holds: (id: NodeId) => boolean): boolean => {
+  let voters = 0
+  let holding = 0
+  for (const { id, standing } of members) {
+    if (standing !== "voter") continue
+    voters++
+    if (holds(id)) holding++
+  }
+  return voters > 0 && holding >= majority(voters) &&
+    (outgoing === null || (outgoing.length > 0 && outgoing.filter(holds).length >= majority(outgoing.length)))
 }
+
+const isHigher = (a: LogIndex, b: LogIndex): boolean => a > b
 
 /** The highest index that a majority of `voters` has reached; 0 without voters. */
 export const quorumIndex = (voters: ReadonlyArray<NodeId>, reached: (id: NodeId) => LogIndex): LogIndex => {
   if (voters.length === 0) return 0 as LogIndex
-  const indexes = voters.map(reached).sort((a, b) => b - a)
+  const indexes: Array<LogIndex> = []
+  for (const id of voters) insertInOrder(indexes, reached(id), isHigher)
   return indexes[majority(voters.length) - 1]!
 }
 

@@ -355,6 +355,11 @@ export class NodeState {
     const done = Math.min(this.machine.applied, this.durable.index) as LogIndex
     this.log.evict(done, this.parts.limits.logWindowBytes)
     this.log.evict(Math.min(done, this.leadership?.replicated() ?? done) as LogIndex, spareBytes)
+    this.observeStep()
+  }
+
+  /** Shows the observer the state at the end of a turn. */
+  observeStep(): void {
     if (this.parts.observer !== null) this.parts.observer.stepped(this.view)
   }
 

@@ -72,8 +72,10 @@ export type Membership = typeof Membership.Type
 export const emptyMembership: Membership = { members: [], tombstones: [], outgoing: null }
 
 /** The member with this id, if there is one. */
-export const findMember = (membership: Membership, id: NodeId): Member | undefined =>
-  membership.members.find((member) => member.id === id)
+export const findMember = (membership: Membership, id: NodeId): Member | undefined => {
+  for (const member of membership.members) if (member.id === id) return member
+  return undefined
+}
 
 /** True if all members have the feature, so that it may be used in the log. */
 export const hasFeature = (membership: Membership, name: Feature): boolean =>

@@ -26,6 +26,8 @@ const roundGrain = 1 / 64
 
 export class Replication {
   readonly progress = new Map<NodeId, Progress>()
+  /** The same as a list, which is cheaper to walk in each turn. */
+  private followers: ReadonlyArray<{ readonly id: NodeId; readonly progress: Progress }> = []
   round = 0
   /** The time of the store's clock, if the followers have to know it. */
   clock: number | undefined = undefined
@@ -67,6 +69,7 @@ export class Replication {
     for (const id of this.progress.keys()) {
       if (!members.some((member) => member.id === id)) this.progress.delete(id)
     }
+    this.followers = Array.from(this.progress, ([id, progress]) => ({ id, progress }))
   }
 
   /** A membership was committed. All followers hear of it in this turn, and removed members hear nothing after it. */
@@ -205,7 +208,7 @@ export class Replication {
   /** The last index that all followers hold; infinite if there are none. */
   replicated(): number {
     let lowest = Number.POSITIVE_INFINITY
-    for (const { match } of this.progress.values()) lowest = Math.min(lowest, match)
+    for (const { progress } of this.followers) lowest = Math.min(lowest, progress.match)
     return lowest
   }
 
@@ -235,7 +238,8 @@ export class Replication {
   flush(): void {
     const { recipients } = this
     recipients.begin(this.round)
-    for (const [id, progress] of this.progress) {
+    let needsSnapshot = false
+    for (const { id, progress } of this.followers) {
       if (progress.forgot) {
         progress.isDeferred = false
         if (this.broadcast) this.refuse(id, progress.match)
@@ -243,6 +247,7 @@ export class Replication {
       }
       const { index: base } = this.node.log.base
       if (progress.next <= base || progress.state === "Snapshot") progress.needSnapshot(base)
+      needsSnapshot ||= progress.state === "Snapshot"
       const owesCommit = this.owesCommit(progress)
       const isOwed = this.broadcast || progress.isDeferred || owesCommit
       if (!isOwed && progress.next > this.node.log.last) continue
@@ -251,7 +256,7 @@ export class Replication {
       else this.sendNew(id, progress)
     }
     recipients.completeQuorum(this.round, this.serveQuorum)
-    this.snapshots.flush()
+    this.snapshots.flush(needsSnapshot)
     this.broadcast = false
     this.releases = false
     this.last = null

@@ -60,7 +60,8 @@ export class ReadQueue<A> {
    * Begins `round` for all that wait. `readIndex` is the current commit index; the leader has committed in its term.
    */
   begin(round: number, readIndex: LogIndex): void {
-    this.inFlight = { round, readIndex, ...this.takeWaiting() }
+    const waiting = this.takeWaiting()
+    this.inFlight = { round, readIndex, reads: waiting.reads, questions: waiting.questions }
   }
 
   /** The round that reads wait for, or null. */

@@ -72,10 +72,12 @@ export class SnapshotSending {
   }
 
   /** Sends pieces to the followers that may get some now. After a heartbeat, it drops a snapshot that none needs. */
-  flush(): void {
-    for (const [id, progress] of this.progress) {
-      if (progress.state === "Snapshot" && !progress.forgot) this.serve(id, progress)
-      else this.transfers.delete(id)
+  flush(isNeeded: boolean): void {
+    if (isNeeded || this.transfers.size > 0) {
+      for (const [id, progress] of this.progress) {
+        if (progress.state === "Snapshot" && !progress.forgot) this.serve(id, progress)
+        else this.transfers.delete(id)
+      }
     }
     if (!this.mayDrop) return
     this.mayDrop = false

@@ -15,30 +15,31 @@ export class ExpiryChanges {
   readonly removed = new Map<Key, SessionRow>()
   /** The weight of the added keys in `HeldKeys`. */
   addedWeight = 0
+  /** The memory of each kind of change. It is asked for with each applied entry. */
+  addedBytes = 0
+  removedBytes = 0
   private removedWeight = 0
-
-  get addedBytes(): number {
-    return this.addedWeight + changeOverhead * this.added.size
-  }
-
-  get removedBytes(): number {
-    return this.removedWeight + changeOverhead * this.removed.size
-  }
 
   add(held: HeldKey): void {
     this.added.set(held, encodeExpiryRow(held))
-    this.addedWeight += weighKey(held.key)
+    this.addWeight(weighKey(held.key))
   }
 
   /** Returns false if the key was not added here. */
   takeBack(held: HeldKey): boolean {
     if (!this.added.delete(held)) return false
-    this.addedWeight -= weighKey(held.key)
+    this.addWeight(-weighKey(held.key))
     return true
   }
 
   remove(expiring: ExpiringKey): void {
     this.removed.set(expiring.key, encodeRemoval(expiring))
     this.removedWeight += weighKey(expiring.key)
+    this.removedBytes = this.removedWeight + changeOverhead * this.removed.size
+  }
+
+  private addWeight(weight: number): void {
+    this.addedWeight += weight
+    this.addedBytes = this.addedWeight + changeOverhead * this.added.size
   }
 }

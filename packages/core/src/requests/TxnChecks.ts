@@ -22,7 +22,7 @@ import { checkClaim } from "./ClaimChecks.ts"
 import { grantOf } from "./GrantChecks.ts"
 import { checkIncrement, incrementNames } from "./IncrementChecks.ts"
 import { atOf, pageOf } from "./Requests.ts"
-import { checkValue, deleteRangeCommand } from "./WriteChecks.ts"
+import { checkValue, checkWrittenValue, deleteRangeCommand } from "./WriteChecks.ts"
 
 type Fields = Readonly<Record<string, unknown>>
 
@@ -159,7 +159,7 @@ const checkKeyOperation = (
   const carried: unknown = op.set.value
   if (carried instanceof InvalidRequest) return carried
   if (isError(carried) && "_tag" in carried && carried._tag === "InvalidRequest") return invalid(carried.message)
-  const value = checkValue(op.set.value, maxValueBytes)
+  const value = checkWrittenValue(op.set.value, maxValueBytes)
   if (value instanceof InvalidRequest) return value
   const set = { _tag: "Set", key, value, previous, leaseId: null } as const
   if ("increment" in op.set && op.set.increment !== undefined) {
@@ -186,8 +186,8 @@ const checkEach = <A, B>(name: keyof Txn, given: ReadonlyArray<A> | undefined, c
     )
   }
   const all: Array<B> = []
-  for (const [i, part] of given.entries()) {
-    const checked = check(part)
+  for (let i = 0; i < given.length; i++) {
+    const checked = check(given[i])
     if (checked instanceof InvalidRequest) {
       const message = `${name}[${i}]: ${checked.message}`
       return new InvalidRequest({ message, ...(checked.tooLarge === true && { tooLarge: true }) })

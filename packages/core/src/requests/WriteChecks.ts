@@ -1,6 +1,7 @@
 /** Checks the arguments of writes, and turns them into commands. */
 import type { DeleteOptions, DeleteRangeOptions, LeaseOption, SetOptions } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
+import { captureText } from "../domain/calls/Capture.ts"
 import { isByteArray, toOwnRealm } from "../domain/calls/Realms.ts"
 import { type Command, type KeyRange, maxDeleteRange, maxTxnOperations } from "../domain/Command.ts"
 import type { Key } from "../domain/Entry.ts"
@@ -47,6 +48,10 @@ export const checkValue = (value: Uint8Array | string, maxBytes: number): Checke
     })
 }
 
+/** The same for a value that goes into a command, and never back to a caller. */
+export const checkWrittenValue = (value: Uint8Array | string, maxBytes: number): Checked<Uint8Array> =>
+  checkValue(typeof value === "string" && value.isWellFormed() ? captureText(value) : value, maxBytes)
+
 export const setCommand = (
   key: string,
   value: Uint8Array | string,
@@ -55,7 +60,7 @@ export const setCommand = (
 ): Checked<Command> => {
   const checkedKey = keyOf(key)
   if (typeof checkedKey !== "string") return checkedKey
-  const bytes = checkValue(value, maxBytes)
+  const bytes = checkWrittenValue(value, maxBytes)
   if (bytes instanceof InvalidRequest) return bytes
   const ifRevision = checkRevision("ifRevision", options?.ifRevision, 0)
   if (ifRevision instanceof InvalidRequest) return ifRevision
@@ -85,7 +90,7 @@ export const setManyCommand = (
     if (typeof checkedKey !== "string") return checkedKey
     if (seen.has(key)) return invalid(`one call cannot set the same key twice: ${JSON.stringify(key)}`)
     seen.add(key)
-    const bytes = checkValue(value, maxBytes)
+    const bytes = checkWrittenValue(value, maxBytes)
     if (bytes instanceof InvalidRequest) return bytes
     puts.push({ key: checkedKey, value: bytes })
   }

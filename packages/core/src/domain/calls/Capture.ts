@@ -89,22 +89,39 @@ export const captureBatch = <A>(batch: A): A => copy(batch, 0, { left: maxFields
 
 /** Small values share a buffer, since a buffer for each would cost several times as much as the copy. */
 const slabBytes = 16 * 1024
+const largestInSlab = slabBytes / 8
 let slab = new ArrayBuffer(0)
 let slabUsed = 0
+const encoder = new TextEncoder()
+
+const makeRoom = (length: number): void => {
+  if (slabUsed + length <= slab.byteLength) return
+  slab = new ArrayBuffer(slabBytes)
+  slabUsed = 0
+}
+
+const takeFromSlab = (length: number): Uint8Array => {
+  slabUsed += length
+  return new Uint8Array(slab, slabUsed - length, length)
+}
 
 /** `capture` for the value of a set. The copy must not be handed to a caller. */
 export const captureValue = (value: Uint8Array | string): Uint8Array | string => {
   if (!isByteArray(value)) return value
   const { length } = value
-  if (length > slabBytes / 8) return new Uint8Array(value)
-  if (slabUsed + length > slab.byteLength) {
-    slab = new ArrayBuffer(slabBytes)
-    slabUsed = 0
-  }
-  const bytes = new Uint8Array(slab, slabUsed, length)
-  slabUsed += length
+  if (length > largestInSlab) return new Uint8Array(value)
+  makeRoom(length)
+  const bytes = takeFromSlab(length)
   bytes.set(value)
   return bytes
+}
+
+/** The UTF-8 of a text that is written. It must not be handed to a caller. */
+export const captureText = (text: string): Uint8Array => {
+  const maxLength = 3 * text.length
+  if (maxLength > largestInSlab) return encoder.encode(text)
+  makeRoom(maxLength)
+  return takeFromSlab(encoder.encodeInto(text, new Uint8Array(slab, slabUsed)).written)
 }
 
 /**

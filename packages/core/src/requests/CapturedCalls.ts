@@ -13,7 +13,18 @@ type Service = DistKv["Service"]
 export const capturing = <F extends (first: never, second: never, third: never) => unknown>(call: F): F =>
   ((first, second, third) => call(capture(first), capture(second), capture(third))) as F
 
-export const withCapturedArguments = (kv: Service): Service => ({
+const inner = new WeakMap<Service, Service>()
+
+export const withCapturedArguments = (kv: Service): Service => {
+  const service = wrap(kv)
+  inner.set(service, kv)
+  return service
+}
+
+/** The service without that layer, for a wrapper that has copied the arguments itself. */
+export const withoutCapturing = (service: Service): Service => inner.get(service) ?? service
+
+const wrap = (kv: Service): Service => ({
   get: (key, options) => kv.get(key, capture(options)),
   getMany: capturing(kv.getMany),
   list: capturing(kv.list),

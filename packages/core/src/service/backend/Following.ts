@@ -3,7 +3,7 @@ import { Effect, Stream } from "effect"
 import type { DistKv } from "../../DistKv.ts"
 import { expectCloseByService, expectCloseOf } from "../../ExpectClose.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
-import { withCapturedArguments } from "../../requests/CapturedCalls.ts"
+import { withCapturedArguments, withoutCapturing } from "../../requests/CapturedCalls.ts"
 import { followed } from "./NodeCalls.ts"
 import type { Replacement } from "./Replacement.ts"
 import { withWaits } from "./WaitingCalls.ts"
@@ -41,7 +41,8 @@ const forward = <A extends object>(current: () => A): A => {
  * recipes are its own, so that campaigns and live values outlast a node.
  */
 export const follow = (current: () => Service, stopped: Service["stopped"], replacement: Replacement): Service => {
-  const service = withCapturedArguments(withRecipes(withWaits({ ...forward(current), stopped }, replacement)))
+  const calls = forward(() => withoutCapturing(current()))
+  const service = withCapturedArguments(withRecipes(withWaits({ ...calls, stopped }, replacement)))
   followed.set(service, { current, replacement })
   expectCloseByService.set(service, Effect.suspend(() => expectCloseOf(current())))
   return service

@@ -80,6 +80,13 @@ export const putText = (bytes: Uint8Array, at: number, text: string, length: num
   return end
 }
 
+/** A well-formed string as UTF-8, in bytes from `allocate`. */
+export const encodeText = (text: string): Uint8Array => {
+  const bytes = allocate(utf8Length(text))
+  putText(bytes, 0, text, bytes.length)
+  return bytes
+}
+
 /** The length of a well-formed string in UTF-8. */
 export const utf8Length = (text: string): number => {
   const { length } = text

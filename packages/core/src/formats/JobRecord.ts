@@ -82,15 +82,29 @@ export const parsePlace = (text: string): Place | null => {
   return placeOf(place) === text ? place : null
 }
 
-/** The `ready` keys of one priority. Those that are due at `now` lie before `border`. */
-export const findReadyRange = (
+const dueBounds = new Map(priorities.map((priority) => [priority, {
+  from: sortable(findOffset(priority)),
+  to: sortable(findOffset(priority) + endOfTime)
+}]))
+
+/** The `ready` keys of one of the `priorities`. */
+export const findPriorityRange = (
   { ready }: QueueKeys,
+  priority: number
+): { readonly from: string; readonly to: string } => {
+  const { from, to } = dueBounds.get(priority)!
+  return { from: ready + from, to: ready + to }
+}
+
+/** The same with a `border`, before which lie the keys that are due at `now`. */
+export const findReadyRange = (
+  queue: QueueKeys,
   priority: number,
   now: number
-): { readonly from: string; readonly border: string; readonly to: string } => {
-  const at = (time: number): string => ready + sortable(findOffset(priority) + time)
-  return { from: at(0), border: at(Math.min(now + 1, endOfTime)), to: at(endOfTime) }
-}
+): { readonly from: string; readonly border: string; readonly to: string } => ({
+  ...findPriorityRange(queue, priority),
+  border: queue.ready + sortable(findOffset(priority) + Math.min(now + 1, endOfTime))
+})
 
 /** The value of a `ready` entry. `formats/JobState.ts` has the rules by which it changes. */
 export interface Progress {

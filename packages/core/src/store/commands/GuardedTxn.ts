@@ -88,17 +88,21 @@ export const guardedTxn: Definition<GuardedTxn> = {
   },
 
   read: (reader) => {
-    const counts = [reader.u8(), reader.u8(), reader.u8()] as const
+    const guardCount = reader.u8()
+    const heldCount = reader.u8()
+    const otherCount = reader.u8()
     const flags = reader.flags(timed | granting | counting | claiming)
-    if (Math.max(...counts) > maxTxnOperations) reader.reject("too many guards or operations")
-    const command: GuardedTxn = {
+    if (Math.max(guardCount, heldCount, otherCount) > maxTxnOperations) reader.reject("too many guards or operations")
+    const grant = (flags & granting) === 0 ? undefined : readGrant(reader)
+    const claim = (flags & claiming) === 0 ? undefined : readClaim(reader)
+    const command: { -readonly [Name in keyof GuardedTxn]: GuardedTxn[Name] } = {
       _tag: "GuardedTxn",
-      ...((flags & granting) !== 0 && { grant: readGrant(reader) }),
-      ...((flags & claiming) !== 0 && { claim: readClaim(reader) }),
-      guards: readAll(reader, counts[0], readAnyGuard),
-      whenHeld: readAll(reader, counts[1], readOperation),
-      otherwise: readAll(reader, counts[2], readOperation)
+      guards: readAll(reader, guardCount, readAnyGuard),
+      whenHeld: readAll(reader, heldCount, readOperation),
+      otherwise: readAll(reader, otherCount, readOperation)
     }
+    if (grant !== undefined) command.grant = grant
+    if (claim !== undefined) command.claim = claim
     if (flags !== flagsOf(command)) reader.reject("flags that do not fit the operations")
     return reader.left === sizesBytes ? { ...command, pastReads: readSizes(reader) } : command
   },

@@ -179,7 +179,8 @@ export const partOfOperation = (operation: TxnOperation): Part => {
   const kind = kinds[operation._tag]
   switch (operation._tag) {
     case "Set": {
-      const part = { kind, ...partsOfSet(operation), texts: [ofKey(operation.key)], value: operation.value }
+      const { flags, numbers } = partsOfSet(operation)
+      const part = { kind, flags, numbers, texts: [ofKey(operation.key)], value: operation.value }
       return operation.increment === undefined ? part : addIncrement(part, operation.increment)
     }
     case "Delete": {

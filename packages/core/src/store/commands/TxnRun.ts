@@ -131,7 +131,8 @@ export class TxnRun {
     let isComplete = true
     const { claim, otherwise, whenHeld } = this.txn
     const branch = !succeeded ? otherwise : claim === undefined ? whenHeld : [...whenHeld, claim]
-    for (const [index, operation] of branch.entries()) {
+    for (let index = 0; index < branch.length; index++) {
+      const operation = branch[index]!
       const place = Math.min(index, maxTxnOperations - 1)
       const at = "at" in operation ? operation.at : null
       const refusal = at === null ? null : this.refusalAt(at)

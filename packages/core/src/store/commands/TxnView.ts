@@ -114,9 +114,11 @@ export class TxnView {
   /** Gives the entries of a range after the operations so far to `each`, until that returns false. */
   *entries(scan: Scan, each: (entry: Entry) => boolean): Generator<void, void> {
     const direction = scan.reverse ? -1 : 1
-    const own = this.sets.filter(({ key }) => sideOf(scan, key) === 0)
-      .sort((a, b) => compareKeys(a.key, b.key) * direction)
-      .map((entry) => scan.keysOnly ? withoutValue(entry) : entry)
+    const own: Array<Entry> = []
+    for (const entry of this.sets) {
+      if (sideOf(scan, entry.key) === 0) own.push(scan.keysOnly ? withoutValue(entry) : entry)
+    }
+    if (own.length > 1) own.sort((a, b) => compareKeys(a.key, b.key) * direction)
     let next = 0
     let isOver = false
     /** Gives the txn's own entries before `key`, and then `entry`, unless the txn has replaced it. */
@@ -167,7 +169,12 @@ export class TxnView {
   private partsOf(scan: Scan): ReadonlyArray<Scan> {
     const whole = toInterval(scan)
     if (whole === null) return []
-    const parts = this.uncleared.flatMap((part) => intersect(part, whole) ?? []).map((part) => ({ ...scan, ...part }))
-    return scan.reverse ? parts.toReversed() : parts
+    const { keysOnly, prefix, reverse } = scan
+    const parts: Array<Scan> = []
+    for (const uncleared of this.uncleared) {
+      const part = intersect(uncleared, whole)
+      if (part !== null) parts.push({ from: part.from, to: part.to, prefix, reverse, keysOnly })
+    }
+    return reverse ? parts.toReversed() : parts
   }
 }

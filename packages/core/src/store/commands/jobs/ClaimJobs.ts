@@ -1,4 +1,5 @@
 /** Executes the claim of a txn. It writes the entries that a worker of 0.4.0 writes, so versions can share a queue. */
+import { encodeText } from "../../../domain/Bytes.ts"
 import type { ClaimResponse, JobClaim } from "../../../domain/calls/JobClaim.ts"
 import type { Entry, Key } from "../../../domain/Entry.ts"
 import type { SetFlaw } from "../../../domain/Txn.ts"
@@ -8,14 +9,12 @@ import { detached } from "../../tables/Attachment.ts"
 import type { TxnView } from "../TxnView.ts"
 import { JobSearch } from "./JobSearch.ts"
 
-const encoder = new TextEncoder()
-
 /** Returns a flaw if the lease cannot hold the claims. The view must not be read afterwards. */
 export function* claimJobs(view: TxnView, claim: JobClaim): Generator<void, ClaimResponse | SetFlaw> {
   const search = new JobSearch(view, claim, claim.lease === null ? 0 : claim.limit)
   yield* search.run()
   const { after, found, hasSuspect, keys, more, nextDueAt } = search
-  const value = encoder.encode(claim.claimant)
+  const value = encodeText(claim.claimant)
   const entries: Array<Entry> = []
   let bytes = 0
   for (const { key: readyKey, progress } of found) {
@@ -24,7 +23,7 @@ export function* claimJobs(view: TxnView, claim: JobClaim): Generator<void, Clai
     const key = keys.claim + idIn(readyKey) as Key
     const attachment = view.attachmentOf({ _tag: "Set", key, value, previous: false, leaseId: claim.lease }, null)
     if (typeof attachment === "string") return attachment
-    const running = encoder.encode(readyValue(toRunning(progress, claim.sole)))
+    const running = encodeText(readyValue(toRunning(progress, claim.sole)))
     view.set(readyKey, running, yield* view.metadata(readyKey), detached)
     view.set(key, value, null, attachment)
     entries.push(view.changes.get(readyKey)!.entry!)

@@ -30,21 +30,29 @@ export const readClaim = (reader: ByteReader): JobClaim => {
   const cursors = reader.u8()
   const flags = reader.flags(ruleBits | soleBit)
   const suspects = SuspectRule.literals[flags & ruleBits]
-  const [lease, limit, now, maxRunning] = [reader.u64(), reader.u64(), reader.u64(), reader.u64()]
+  const lease = reader.u64()
+  const limit = reader.u64()
+  const now = reader.u64()
+  const maxRunning = reader.u64()
   if (cursors > maxCursors || suspects === undefined || limit > maxClaimedJobs || maxRunning > maxRunningLimit) {
     reader.reject("not a claim of jobs")
   }
-  const lengths = Array.from({ length: 2 + cursors }, () => reader.u16())
-  const [queue, claimant, ...after] = lengths.map((length) => readKey(reader, length))
+  const queueLength = reader.u16()
+  const claimantLength = reader.u16()
+  const cursorLengths: Array<number> = []
+  for (let i = 0; i < cursors; i++) cursorLengths.push(reader.u16())
+  const queue = readKey(reader, queueLength)
+  const claimant = readKey(reader, claimantLength)
+  const after = cursorLengths.map((length) => readKey(reader, length))
   return {
-    queue: queue!,
+    queue,
     lease: lease === 0 ? null : lease as LeaseId,
     limit,
     now,
     maxRunning,
     suspects: suspects ?? "stop",
     sole: (flags & soleBit) !== 0,
-    claimant: claimant!,
+    claimant,
     after
   }
 }

@@ -11,7 +11,7 @@ import { compareKeys, type Key, maxKeyBytes } from "../../../domain/Entry.ts"
 import {
   defaultPriority,
   findPlace,
-  findReadyRange,
+  findPriorityRange,
   idIn,
   makeQueueKeys,
   priorities,
@@ -59,7 +59,7 @@ export class JobSearch {
   }
 
   *run(): Generator<void, void> {
-    const { claim: { maxRunning, now, queue }, keys, view } = this
+    const { claim: { maxRunning, queue }, keys, view } = this
     if (utf8Length(queue) + readyKeyBytes > maxKeyBytes || (yield* this.exists(keys.paused))) return
     if (maxRunning > 0) {
       const room = maxRunning - (yield* view.count(scanKeys(keys.claim, `${queue}/claim0`), null, maxRunning))
@@ -67,18 +67,19 @@ export class JobSearch {
       this.wanted = Math.min(this.wanted, room)
     }
     // Most queues use no priorities, which one scan shows.
-    const others = yield* this.listKeys(findReadyRange(keys, defaultPriority, now).to, `${keys.ready}6`, 1)
+    const others = yield* this.listKeys(findPriorityRange(keys, defaultPriority).to, `${keys.ready}6`, 1)
     for (const priority of others.length === 0 ? [defaultPriority] : priorities) {
       if ((yield* this.searchPriority(priority)) === "end") return
     }
   }
 
   private *searchPriority(priority: number): Generator<void, Next> {
-    const { from, to } = findReadyRange(this.keys, priority, this.claim.now)
+    const { from, to } = findPriorityRange(this.keys, priority)
     const isOwn = (key: Key): boolean => compareKeys(key, from) >= 0 && compareKeys(key, to) < 0
     const foundBefore = this.found.length
     const cursor = this.after.find(isOwn)
-    let [last, passed] = [cursor, 0]
+    let last = cursor
+    let passed = 0
     for (let limit = this.wanted + 4; true; limit = Math.min(256, 4 * limit)) {
       const page = yield* this.listKeys(last === undefined ? from : `${last}\0`, to, limit)
       for (const key of page) {

@@ -9,7 +9,7 @@ import type { NodeId } from "../../domain/Identity.ts"
 import type { Membership } from "../../domain/Membership.ts"
 import { voterIds } from "../../domain/Membership.ts"
 import type { LogIndex } from "../../domain/Position.ts"
-import { insertInOrder } from "./insertInOrder.ts"
+import { insertInOrder, isHigher } from "./insertInOrder.ts"
 
 /** How many of `voters` voters make a majority. */
 export const majority = (voters: number): number => Math.floor(voters / 2) + 1
@@ -26,8 +26,6 @@ export const isQuorum = ({ members, outgoing }: Membership, holds: (id: NodeId) 
   return voters > 0 && holding >= majority(voters) &&
     (outgoing === null || (outgoing.length > 0 && outgoing.filter(holds).length >= majority(outgoing.length)))
 }
-
-const isHigher = (a: LogIndex, b: LogIndex): boolean => a > b
 
 /** The highest index that a majority of `voters` has reached; 0 without voters. */
 export const quorumIndex = (voters: ReadonlyArray<NodeId>, reached: (id: NodeId) => LogIndex): LogIndex => {

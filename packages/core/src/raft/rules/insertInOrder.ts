@@ -7,3 +7,5 @@ export const insertInOrder = <A>(list: Array<A>, item: A, goesBefore: (a: A, b: 
   for (; at > 0 && goesBefore(item, list[at - 1]!); at--) list[at] = list[at - 1]!
   list[at] = item
 }
+
+export const isHigher = (a: number, b: number): boolean => a > b

@@ -6,10 +6,10 @@
  * can store would block the deletes behind it.
  */
 import type { NodeId } from "../../domain/Identity.ts"
-import { voterIds } from "../../domain/Membership.ts"
 import type { SpaceReport } from "../../domain/PeerMessage.ts"
 import type { Replication } from "../log/Replication.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import { insertInOrder, isHigher } from "../rules/insertInOrder.ts"
 import { majority } from "../rules/Quorum.ts"
 import { Headroom } from "./Headroom.ts"
 import { countBelowQuota, limitBacklog } from "./OwnSpace.ts"
@@ -100,21 +100,29 @@ export class ClusterSpace {
     const wasHolding = this.holdsWrites
     for (const id of reports.keys()) if (!replication.progress.has(id)) reports.delete(id)
     const own = { room: space.room, checkpointed: diskSpace.checkpointed }
-    // A member that tells nothing has no limit, or runs an older version.
-    const collect = (ids: ReadonlyArray<NodeId>): ReadonlyArray<SpaceReport> =>
-      ids.filter((id) => replication.isLive(id, parts.electionTimeout))
-        .map((id) => id === node.id ? own : reports.get(id) ?? { ...own, room: Number.POSITIVE_INFINITY })
-    const voters = voterIds(membership)
-    const findInQuorum = (measure: (report: SpaceReport) => number): number =>
-      Math.min(measure(own), ...collect(voters).map(measure).sort((a, b) => b - a).slice(0, majority(voters.length)))
-    this.logLimit = log.totalBytes +
-      findInQuorum(({ checkpointed, room }) => limitBacklog(room) - log.bytesAfter(checkpointed))
-    this.refusal = this.explain(findInQuorum(({ room }) => room) > 0)
+    const roomsOfVoters: Array<number> = []
+    const backlogsLeft: Array<number> = []
+    const countedRooms: Array<number> = []
+    const findBacklogLeft = ({ checkpointed, room }: SpaceReport): number =>
+      limitBacklog(room) - log.bytesAfter(checkpointed)
+    let voters = 0
+    let leastRoom = own.room
+    for (const { id, standing } of membership.members) {
+      if (standing === "voter") voters++
+      if (standing === "learner" || !replication.isLive(id, parts.electionTimeout)) continue
+      // A member that tells nothing has no limit, or runs an older version.
+      const report = id === node.id ? own : reports.get(id) ?? { ...own, room: Number.POSITIVE_INFINITY }
+      leastRoom = Math.min(leastRoom, report.room)
+      if (standing !== "voter") continue
+      insertInOrder(roomsOfVoters, report.room, isHigher)
+      insertInOrder(backlogsLeft, findBacklogLeft(report), isHigher)
+      insertInOrder(countedRooms, Number.isFinite(report.room) ? report.room : own.room, isHigher)
+    }
+    const quorum = majority(voters)
+    this.logLimit = log.totalBytes + Math.min(findBacklogLeft(own), ...backlogsLeft.slice(0, quorum))
+    this.refusal = this.explain(Math.min(own.room, ...roomsOfVoters.slice(0, quorum)) > 0)
     if (this.refusal === null) this.hadRoomAt = now
-    const rooms = collect(voters).map(({ room }) => Number.isFinite(room) ? room : own.room).sort((a, b) => b - a)
-    this.headroom.update(rooms[majority(voters.length) - 1] ?? own.room)
-    const keepers = collect(membership.members.filter(({ standing }) => standing !== "learner").map(({ id }) => id))
-    const leastRoom = Math.min(own.room, ...keepers.map(({ room }) => room))
+    this.headroom.update(countedRooms[quorum - 1] ?? own.room)
     this.historyBytes = Math.max(leastHistoryBytes, Math.min(leastRoom, this.headroom.historyBytes))
     const { historyBytes, historyCutBytes } = machine.counters
     if (historyBytes - historyCutBytes > this.historyBytes) this.cutAt = now

@@ -256,7 +256,7 @@ export class Replication {
       else this.sendNew(id, progress)
     }
     recipients.completeQuorum(this.round, this.serveQuorum)
-    this.snapshots.flush(needsSnapshot)
+    if (needsSnapshot || !this.snapshots.isIdle) this.snapshots.flush()
     this.broadcast = false
     this.releases = false
     this.last = null

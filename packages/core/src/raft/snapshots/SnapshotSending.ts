@@ -71,13 +71,16 @@ export class SnapshotSending {
       : { receivedBytes: transfer.acknowledged, sizeBytes: transfer.id.bytes }
   }
 
+  /** True if `flush` has nothing to do, unless a follower needs a snapshot. */
+  get isIdle(): boolean {
+    return this.transfers.size === 0 && !this.mayDrop
+  }
+
   /** Sends pieces to the followers that may get some now. After a heartbeat, it drops a snapshot that none needs. */
-  flush(isNeeded: boolean): void {
-    if (isNeeded || this.transfers.size > 0) {
-      for (const [id, progress] of this.progress) {
-        if (progress.state === "Snapshot" && !progress.forgot) this.serve(id, progress)
-        else this.transfers.delete(id)
-      }
+  flush(): void {
+    for (const [id, progress] of this.progress) {
+      if (progress.state === "Snapshot" && !progress.forgot) this.serve(id, progress)
+      else this.transfers.delete(id)
     }
     if (!this.mayDrop) return
     this.mayDrop = false

@@ -33,3 +33,26 @@ describe("the size of a log", () => {
     assert.strictEqual(log.lowestWithin(10_000), 700)
   })
 })
+
+describe("the size of a log's last entries", () => {
+  it("is exact after the window has grown at both ends, and was truncated and shortened", () => {
+    const log = found()
+    const check = (): void => {
+      let bytes = 0
+      for (let from = log.last; from >= log.windowFirst; from = index(from - 1)) {
+        bytes += log.entryAt(from)!.record.length + 64
+        assert.deepStrictEqual([log.endsWithin(from, bytes), log.endsWithin(from, bytes - 1)], [true, false])
+      }
+      assert.isTrue(log.endsWithin(index(log.last + 1), 0))
+      assert.isFalse(log.endsWithin(index(log.windowFirst - 1), Infinity))
+    }
+    for (let i = 1001; i <= 2000; i++) log.push(put(1, i, "key", i % 7))
+    for (let i = 1000; i > 900; i--) log.prepend(put(1, i, "key", i % 5))
+    check()
+    log.truncateFrom(index(1500))
+    log.evict(index(950), 0)
+    check()
+    log.push(put(2, 1500, "key", 100))
+    check()
+  })
+})

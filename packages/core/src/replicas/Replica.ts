@@ -40,6 +40,8 @@ const lasts = {
   unchanged: 3,
   /** The answer of this replica itself, or of a member that it is connected to. */
   known: 60,
+  /** Such an answer from the member's own address, while there is a leader. The link shows who listens there. */
+  linked: 600,
   /** A learner's answer from another learner. A new replica at that address finds the voters by itself. */
   unlinked: 600,
   /** An empty replica founds nothing for this long after it has met a member, even if discovery drops its address. */
@@ -187,7 +189,8 @@ class Replica {
       answer.publicKey === publicKey || (isLed && answer.from.id !== state.id && connected.has(answer.from.id))
     return survey.refresh(usual, (answer) => {
       if (answer === null) return usual
-      if (isKnown(answer)) return lasts.known * electionTimeout
+      const isLinked = isLed && findMember(state.membership, answer.from.id)?.address === answer.address
+      if (isKnown(answer)) return (isLinked ? lasts.linked : lasts.known) * electionTimeout
       return isLed && !needsLink(state.membership, state.id, answer.from.id) ? lasts.unlinked * electionTimeout : usual
     })
   }

@@ -71,11 +71,11 @@ describe("a cluster that exists", () => {
     assert.deepStrictEqual([othersOf("r1"), othersOf("r2")], [[], []])
   })
 
-  it("costs no meetings while it is whole, but one a minute", () => {
+  it("costs no meetings while it is whole, but one in ten minutes", () => {
     const replicas = wholeCluster(5)
     replicas.run(10 * T)
     const before = replicas.network.meetingCount
-    replicas.run(60 * T)
+    replicas.run(130 * T)
     assert.isAtMost(replicas.network.meetingCount - before, 5 * 5)
   })
 })

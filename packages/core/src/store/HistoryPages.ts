@@ -36,7 +36,7 @@ export class HistoryPages {
   /** The node has all events above this revision. Compacted ones stay until the next checkpoint begins. */
   get keptAbove(): Revision {
     const { counters, noted, overlay } = this
-    return (noted !== null && noted.layer === overlay.events.at(-1) ? noted : counters).compactRevision
+    return (noted !== null && noted.layer === overlay.unfrozenEvents ? noted : counters).compactRevision
   }
 
   /** The same for reads of the past: the lowest revision that the node has, if it keeps the past. */
@@ -46,7 +46,7 @@ export class HistoryPages {
 
   /** Call it before entries are applied. Otherwise their compactions count as carried out at once. */
   noteKept(): void {
-    const layer = this.overlay.events.at(-1)
+    const layer = this.overlay.unfrozenEvents
     if (this.noted?.layer !== layer) this.noted = { layer, compactRevision: this.counters.compactRevision }
   }
 

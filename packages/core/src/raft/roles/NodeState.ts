@@ -354,7 +354,9 @@ export class NodeState {
     this.reads.serve(this.machine.applied, this.machine.revision)
     const done = Math.min(this.machine.applied, this.durable.index) as LogIndex
     this.log.evict(done, this.parts.limits.logWindowBytes)
-    this.log.evict(Math.min(done, this.leadership?.replicated() ?? done) as LogIndex, spareBytes)
+    if (this.log.windowBytes > spareBytes) {
+      this.log.evict(Math.min(done, this.leadership?.replicated() ?? done) as LogIndex, spareBytes)
+    }
     this.observeStep()
   }
 

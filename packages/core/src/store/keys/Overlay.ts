@@ -200,6 +200,11 @@ export class Overlay {
     return this.frozen?.events.firstRevision ?? this.active.events.firstRevision
   }
 
+  /** The events since the last `freeze`. */
+  get unfrozenEvents(): EventList {
+    return this.active.events
+  }
+
   /** The events of the layers, from the oldest on. */
   get events(): ReadonlyArray<EventList> {
     return this.frozen === null ? [this.active.events] : [this.frozen.events, this.active.events]

@@ -81,7 +81,7 @@ export class PastReads {
     if (past.countUnsafe === undefined) return null
     const work = Math.min(partWork, Math.max(most - overlay.work, rowWork))
     // At any moment, the store may get the frozen layer.
-    const isStoreLater = at + 1 < (overlay.events.at(-1)!.firstRevision ?? present + 1)
+    const isStoreLater = at + 1 < (overlay.unfrozenEvents.firstRevision ?? present + 1)
     const changed = at >= (overlay.firstRevision ?? Number.POSITIVE_INFINITY)
       ? overlay.changedKeys(scan, at < present)
       : []

@@ -11,7 +11,7 @@ import {
   type Ops,
   type ServiceError
 } from "@distkv/core/internal/contract"
-import { isTransient } from "@distkv/core/internal/jobs"
+import { findOwnTxn, isTransient } from "@distkv/core/internal/jobs"
 import { Deferred, Effect } from "effect"
 
 /** It must not depend on the order in which it and concurrent writes are executed. */
@@ -97,7 +97,7 @@ export const makeSharedTxn = (kv: DistKv["Service"], attach?: (room: number) => 
       const carrier = batch.operations < maxTxnOperations ? writes.find((one) => one.carrier)?.carrier : undefined
       const carried = carrier?.carry(txn, writes.filter((one) => one.carrier === carrier)) ?? null
       if (carried === null && attached === null && writes.length === 1) return Effect.succeed(false)
-      return Effect.matchEffect(carried ?? Effect.map(kv.txn(txn), ({ succeeded }) => succeeded), {
+      return Effect.matchEffect(carried ?? Effect.map(findOwnTxn(kv)(txn), ({ succeeded }) => succeeded), {
         onSuccess: (succeeded) => {
           attached?.onEnd(succeeded)
           return Effect.succeed(succeeded)

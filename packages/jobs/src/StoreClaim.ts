@@ -1,6 +1,6 @@
 /** Sends the claim that the store executes, and finds out whether the cluster supports it. */
 import type { JobClaim, ServiceError, Txn } from "@distkv/core/internal/contract"
-import { type ClaimResponse, invalid, makeUpgradeClaim } from "@distkv/core/internal/jobs"
+import { type ClaimResponse, findOwnTxn, invalid, makeUpgradeClaim } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
 import type { StoredQueue } from "./Layout.ts"
 
@@ -17,7 +17,7 @@ export const claimInStore = (
   txn: Pick<Txn, "if" | "then"> = {}
 ): Effect.Effect<Claimed | null, ServiceError> =>
   Effect.map(
-    kv.txn({ if: txn.if, then: txn.then, claim } as Txn),
+    findOwnTxn(kv)({ if: txn.if, then: txn.then, claim } as Txn),
     ({ responses, revision, succeeded }) =>
       succeeded ? { ...responses.at(-1) as ClaimResponse, revision, claimedAt: revision } : null
   )

@@ -24,6 +24,17 @@ export const withCapturedArguments = (kv: Service): Service => {
 /** The service without that layer, for a wrapper that has copied the arguments itself. */
 export const withoutCapturing = (service: Service): Service => inner.get(service) ?? service
 
+const warningOfUnbounded = (kv: Service): Service["txn"] => (txn, options) => {
+  const call = kv.txn(txn, options)
+  return deletesUnbounded(txn) ? Effect.andThen(warnOfUnboundedDelete(kv), call) : call
+}
+
+/** `txn` without a copy of its arguments, for a caller that has made them itself and changes them no more. */
+export const findOwnTxn = (service: Service): Service["txn"] => {
+  const kv = inner.get(service)
+  return kv === undefined ? service.txn : warningOfUnbounded(kv)
+}
+
 const wrap = (kv: Service): Service => ({
   get: (key, options) => kv.get(key, capture(options)),
   getMany: capturing(kv.getMany),
@@ -36,11 +47,7 @@ const wrap = (kv: Service): Service => ({
   deleteRange: capturing<Service["deleteRange"]>((options) =>
     isUnbounded(options) ? Effect.andThen(warnOfUnboundedDelete(kv), kv.deleteRange(options)) : kv.deleteRange(options)
   ),
-  txn: (given, options) => {
-    const txn = captureBatch(given)
-    const call = kv.txn(txn, capture(options))
-    return deletesUnbounded(txn) ? Effect.andThen(warnOfUnboundedDelete(kv), call) : call
-  },
+  txn: (txn, options) => warningOfUnbounded(kv)(captureBatch(txn), capture(options)),
   modify: capturing(kv.modify),
   openSession: capturing(kv.openSession),
   outcome: capturing(kv.outcome),

@@ -84,10 +84,13 @@ export const hasFeature = (membership: Membership, name: Feature): boolean =>
 /** The level whose formats may be used in the log (`Features.ts`). */
 export const levelOf = (membership: Membership): number => hasFeature(membership, "level") ? membership.level ?? 1 : 0
 
+/** True if the member counts in quorums. */
+export const votes = (member: Member): boolean => member.standing === "voter"
+
 /** The ids of the voters, in order of id. */
 export const voterIds = (membership: Membership): ReadonlyArray<NodeId> => {
   const ids: Array<NodeId> = []
-  for (const { id, standing } of membership.members) if (standing === "voter") ids.push(id)
+  for (const member of membership.members) if (votes(member)) ids.push(member.id)
   return ids
 }
 

@@ -4,12 +4,13 @@
  */
 import { Cause, Deferred, Duration, Effect, type Fiber, type Scope } from "effect"
 import { isStorageFailed, Shutdown, StorageFailed } from "../DistKvError.ts"
-import type { Inbox } from "../raft/roles/Inbox.ts"
+import { Inbox } from "../raft/roles/Inbox.ts"
 import type { NodeMessage } from "../raft/roles/NodeMessage.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Assembly } from "./Assembly.ts"
 import type { Checkpointer } from "./Checkpointer.ts"
 import { AnnounceClose } from "./PortOptions.ts"
+import { makeWakeups, type Wakeups } from "./Wakeups.ts"
 
 export interface Lifecycle {
   readonly offer: (message: NodeMessage) => void
@@ -29,6 +30,8 @@ export interface Started {
 type Waiting = Pick<Assembly, "state" | "watches">
 
 interface Startable extends Lifecycle {
+  readonly inbox: Inbox
+  readonly wakeups: Wakeups
   /** Runs the loops until the scope closes, and then closes gracefully, or until the first of them fails. */
   readonly start: <R>(
     node: Waiting,
@@ -37,7 +40,9 @@ interface Startable extends Lifecycle {
   ) => Effect.Effect<Started, never, R | Scope.Scope>
 }
 
-export const make = Effect.fnUntraced(function*(inbox: Inbox): Effect.fn.Return<Startable> {
+export const make: Effect.Effect<Startable> = Effect.gen(function*() {
+  const wakeups = yield* makeWakeups
+  const inbox = new Inbox(wakeups)
   const stopped = yield* Deferred.make<void, StorageFailed>()
   const announceClose = yield* AnnounceClose
   let refusal: Shutdown | StorageFailed | null = null
@@ -82,6 +87,8 @@ export const make = Effect.fnUntraced(function*(inbox: Inbox): Effect.fn.Return<
     return { fail }
   })
   return {
+    inbox,
+    wakeups,
     offer,
     refusal: () => refusal,
     isClosing: () => closing,

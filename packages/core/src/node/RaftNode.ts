@@ -17,7 +17,6 @@ import { type OpenTransport, Transport } from "../ports/Transport.ts"
 import type { Permit } from "../raft/leases/Permit.ts"
 import type { ReplicaSettings } from "../raft/membership/ReplicaState.ts"
 import { Admission } from "../raft/roles/Admission.ts"
-import { Inbox } from "../raft/roles/Inbox.ts"
 import { Observer } from "../raft/roles/Observer.ts"
 import { play } from "../raft/roles/play.ts"
 import { founding } from "../raft/rules/Reconfiguration.ts"
@@ -37,7 +36,6 @@ import { beginPledge, introduce, makeReplicaState } from "./ReplicaStart.ts"
 import { offerSkipping } from "./Skipping.ts"
 import * as Snapshots from "./Snapshots.ts"
 import { TurnWork } from "./TurnWork.ts"
-import { makeWakeups } from "./Wakeups.ts"
 
 /** The program's version, which other nodes and operators can see. */
 export const version = "0.6.0"
@@ -74,9 +72,7 @@ export const make = Effect.fnUntraced(function*(
   const random = yield* Random.Random
   const recovered = yield* (yield* LogStore).recover
   const drawn = yield* identify(settings, recovered, replica !== null)
-  const wakeups = yield* makeWakeups
-  const inbox = new Inbox(wakeups)
-  const { offer, start, ...lifecycle } = yield* Lifecycle.make(inbox)
+  const { inbox, offer, start, wakeups, ...lifecycle } = yield* Lifecycle.make
   const admission = new Admission(settings.limits)
   const timing = timingAndLimits(settings)
   const linkClosed = (peer: NodeId): void => offer({ _tag: "LinkClosed", peer })
@@ -85,7 +81,6 @@ export const make = Effect.fnUntraced(function*(
   const pledged = replica?.mayFound === true ? yield* beginPledge(drawn) : drawn
   const { hardState, identity, found } = yield* settle(settings, recovered, pledged, address, transport)
   const { log, machine, memberships } = yield* recoverState(found, settings.limits.logWindowBytes)
-
   const tasks = yield* BackgroundTasks.make(offer)
   const timed = (beganAt: number, ms: number): void => state.diskSpeed.noteCommit(beganAt, ms)
   const committer = yield* Committer.make(settings.commitTimeout, commitSizeOf(settings), tasks.persisted, timed)

@@ -7,9 +7,9 @@
  */
 import type { NodeId } from "../../domain/Identity.ts"
 import type { Membership } from "../../domain/Membership.ts"
-import { voterIds } from "../../domain/Membership.ts"
+import { voterIds, votes } from "../../domain/Membership.ts"
+import { insertInOrder, isHigher } from "../../domain/order/insertInOrder.ts"
 import type { LogIndex } from "../../domain/Position.ts"
-import { insertInOrder, isHigher } from "./insertInOrder.ts"
 
 /** How many of `voters` voters make a majority. */
 export const majority = (voters: number): number => Math.floor(voters / 2) + 1
@@ -18,10 +18,10 @@ export const majority = (voters: number): number => Math.floor(voters / 2) + 1
 export const isQuorum = ({ members, outgoing }: Membership, holds: (id: NodeId) => boolean): boolean => {
   let voters = 0
   let holding = 0
-  for (const { id, standing } of members) {
-    if (standing !== "voter") continue
+  for (const member of members) {
+    if (!votes(member)) continue
     voters++
-    if (holds(id)) holding++
+    if (holds(member.id)) holding++
   }
   return voters > 0 && holding >= majority(voters) &&
     (outgoing === null || (outgoing.length > 0 && outgoing.filter(holds).length >= majority(outgoing.length)))

@@ -6,10 +6,10 @@
  * can store would block the deletes behind it.
  */
 import type { NodeId } from "../../domain/Identity.ts"
+import { insertInOrder, isHigher } from "../../domain/order/insertInOrder.ts"
 import type { SpaceReport } from "../../domain/PeerMessage.ts"
 import type { Replication } from "../log/Replication.ts"
 import type { NodeState } from "../roles/NodeState.ts"
-import { insertInOrder, isHigher } from "../rules/insertInOrder.ts"
 import { majority } from "../rules/Quorum.ts"
 import { Headroom } from "./Headroom.ts"
 import { countBelowQuota, limitBacklog } from "./OwnSpace.ts"

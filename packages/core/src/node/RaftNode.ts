@@ -81,10 +81,10 @@ export const make = Effect.fnUntraced(function*(
   const pledged = replica?.mayFound === true ? yield* beginPledge(drawn) : drawn
   const { hardState, identity, found } = yield* settle(settings, recovered, pledged, address, transport)
   const { log, machine, memberships } = yield* recoverState(found, settings.limits.logWindowBytes)
+
   const tasks = yield* BackgroundTasks.make(offer)
   const timed = (beganAt: number, ms: number): void => state.diskSpeed.noteCommit(beganAt, ms)
-  const committer = yield* Committer.make(settings.commitTimeout, commitSizeOf(settings), tasks.persisted, timed)
-    .pipe(wakeups.dispatchQueues)
+  const committer = yield* wakeups.dispatchQueues(makeCommitter(settings, tasks.persisted, timed))
   const bytesPerSecond = settings.limits.snapshotBytesPerSecond
   const snapshots = yield* Snapshots.make({ offer, clusterId: () => state.clusterId, bytesPerSecond })
   const { roles, state, storeClock, watches }: Assembly = assemble({
@@ -151,6 +151,13 @@ const commitSizeOf = ({ electionTimeout, limits }: Settings): Committer.CommitSi
   stepBytes: limits.inflightBytes / 2,
   quickMs: Duration.toMillis(electionTimeout) / 3
 })
+
+const makeCommitter = (
+  settings: Settings,
+  persisted: BackgroundTasks.BackgroundTasks["persisted"],
+  timed: (beganAt: number, ms: number) => void
+): Effect.Effect<Committer.Committer, never, LogStore> =>
+  Committer.make(settings.commitTimeout, commitSizeOf(settings), persisted, timed)
 
 const describeClocks = (clock: Clock.Clock, countDowntime = false) => ({
   clock: () => monotonicMs(clock),

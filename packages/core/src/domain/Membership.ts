@@ -72,8 +72,10 @@ export type Membership = typeof Membership.Type
 export const emptyMembership: Membership = { members: [], tombstones: [], outgoing: null }
 
 /** The member with this id, if there is one. */
-export const findMember = (membership: Membership, id: NodeId): Member | undefined =>
-  membership.members.find((member) => member.id === id)
+export const findMember = (membership: Membership, id: NodeId): Member | undefined => {
+  for (const member of membership.members) if (member.id === id) return member
+  return undefined
+}
 
 /** True if all members have the feature, so that it may be used in the log. */
 export const hasFeature = (membership: Membership, name: Feature): boolean =>
@@ -82,9 +84,15 @@ export const hasFeature = (membership: Membership, name: Feature): boolean =>
 /** The level whose formats may be used in the log (`Features.ts`). */
 export const levelOf = (membership: Membership): number => hasFeature(membership, "level") ? membership.level ?? 1 : 0
 
+/** True if the member counts in quorums. */
+export const votes = (member: Member): boolean => member.standing === "voter"
+
 /** The ids of the voters, in order of id. */
-export const voterIds = (membership: Membership): ReadonlyArray<NodeId> =>
-  membership.members.filter((member) => member.standing === "voter").map((member) => member.id)
+export const voterIds = (membership: Membership): ReadonlyArray<NodeId> => {
+  const ids: Array<NodeId> = []
+  for (const member of membership.members) if (votes(member)) ids.push(member.id)
+  return ids
+}
 
 /**
  * False for two learners among replicas, which have nothing to tell each other. So links grow with the number of

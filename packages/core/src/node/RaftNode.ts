@@ -40,7 +40,7 @@ import { TurnWork } from "./TurnWork.ts"
 /** The program's version, which other nodes and operators can see. */
 export const version = "0.6.0"
 
-export interface RaftNode extends Omit<Assembly, "roles">, Omit<Lifecycle.Lifecycle, "inbox">, Lifecycle.Started {
+export interface RaftNode extends Omit<Assembly, "roles">, Lifecycle.Lifecycle, Lifecycle.Started {
   /** Calls wait for the node on this clock. The caller's may be a `TestClock` that stands still. */
   readonly clock: Clock.Clock
   /** Runs work for a call that has no fiber. It is interrupted when the node closes. */
@@ -72,7 +72,7 @@ export const make = Effect.fnUntraced(function*(
   const random = yield* Random.Random
   const recovered = yield* (yield* LogStore).recover
   const drawn = yield* identify(settings, recovered, replica !== null)
-  const { inbox, offer, start, ...lifecycle } = yield* Lifecycle.make
+  const { inbox, offer, start, wakeups, ...lifecycle } = yield* Lifecycle.make
   const admission = new Admission(settings.limits)
   const timing = timingAndLimits(settings)
   const linkClosed = (peer: NodeId): void => offer({ _tag: "LinkClosed", peer })
@@ -84,7 +84,7 @@ export const make = Effect.fnUntraced(function*(
 
   const tasks = yield* BackgroundTasks.make(offer)
   const timed = (beganAt: number, ms: number): void => state.diskSpeed.noteCommit(beganAt, ms)
-  const committer = yield* Committer.make(settings.commitTimeout, commitSizeOf(settings), tasks.persisted, timed)
+  const committer = yield* wakeups.dispatchQueues(makeCommitter(settings, tasks.persisted, timed))
   const bytesPerSecond = settings.limits.snapshotBytesPerSecond
   const snapshots = yield* Snapshots.make({ offer, clusterId: () => state.clusterId, bytesPerSecond })
   const { roles, state, storeClock, watches }: Assembly = assemble({
@@ -151,6 +151,13 @@ const commitSizeOf = ({ electionTimeout, limits }: Settings): Committer.CommitSi
   stepBytes: limits.inflightBytes / 2,
   quickMs: Duration.toMillis(electionTimeout) / 3
 })
+
+const makeCommitter = (
+  settings: Settings,
+  persisted: BackgroundTasks.BackgroundTasks["persisted"],
+  timed: (beganAt: number, ms: number) => void
+): Effect.Effect<Committer.Committer, never, LogStore> =>
+  Committer.make(settings.commitTimeout, commitSizeOf(settings), persisted, timed)
 
 const describeClocks = (clock: Clock.Clock, countDowntime = false) => ({
   clock: () => monotonicMs(clock),

@@ -71,6 +71,11 @@ export class SnapshotSending {
       : { receivedBytes: transfer.acknowledged, sizeBytes: transfer.id.bytes }
   }
 
+  /** True if `flush` has nothing to do, unless a follower needs a snapshot. */
+  get isIdle(): boolean {
+    return this.transfers.size === 0 && !this.mayDrop
+  }
+
   /** Sends pieces to the followers that may get some now. After a heartbeat, it drops a snapshot that none needs. */
   flush(): void {
     for (const [id, progress] of this.progress) {

@@ -2,9 +2,8 @@
  * A node's lifecycle: it runs until it is closed or one of its fibers fails. Then all requests that still wait are
  * answered, and new ones are refused.
  */
-import { Cause, Deferred, Duration, Effect, type Fiber, type Scope } from "effect"
+import { Cause, Deferred, Duration, Effect, Exit, type Fiber, Queue, type Scope } from "effect"
 import { isStorageFailed, Shutdown, StorageFailed } from "../DistKvError.ts"
-import { Inbox } from "../raft/roles/Inbox.ts"
 import type { NodeMessage } from "../raft/roles/NodeMessage.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Assembly } from "./Assembly.ts"
@@ -30,7 +29,7 @@ export interface Started {
 type Waiting = Pick<Assembly, "state" | "watches">
 
 interface Startable extends Lifecycle {
-  readonly inbox: Inbox
+  readonly inbox: Queue.Queue<NodeMessage>
   readonly wakeups: Wakeups
   /** Runs the loops until the scope closes, and then closes gracefully, or until the first of them fails. */
   readonly start: <R>(
@@ -42,19 +41,19 @@ interface Startable extends Lifecycle {
 
 export const make: Effect.Effect<Startable> = Effect.gen(function*() {
   const wakeups = yield* makeWakeups
-  const inbox = new Inbox(wakeups)
+  const inbox = yield* wakeups.dispatchQueues(Queue.unbounded<NodeMessage>())
   const stopped = yield* Deferred.make<void, StorageFailed>()
   const announceClose = yield* AnnounceClose
   let refusal: Shutdown | StorageFailed | null = null
   let closing = false
   // After the node has stopped, nothing reads its inbox, although its transport may still be open.
   const offer = (message: NodeMessage): void => {
-    if (refusal === null) inbox.offer(message)
+    if (refusal === null) Queue.offerUnsafe(inbox, message)
   }
   const stop = (node: Waiting, reason: Shutdown | StorageFailed): void => {
     if (refusal !== null) return
     refusal = reason
-    settleAll(node, inbox.takeAll(), reason)
+    settleAll(node, unreadOf(inbox), reason)
     Deferred.doneUnsafe(stopped, reason._tag === "StorageFailed" ? Effect.fail(reason) : Effect.void)
   }
   const start = Effect.fnUntraced(function*<R>(
@@ -115,6 +114,16 @@ const close = Effect.fnUntraced(function*(
   yield* Effect.timeoutOption(idle, patience)
   yield* Effect.catch(lastCheckpoint, (error) => Effect.logError(`the last checkpoint failed: ${error.message}`))
 })
+
+/** Takes all messages that no role has read. */
+const unreadOf = (inbox: Queue.Queue<NodeMessage>): ReadonlyArray<NodeMessage> => {
+  const unread: Array<NodeMessage> = []
+  while (true) {
+    const next = Queue.takeUnsafe(inbox)
+    if (next === undefined || Exit.isFailure(next)) return unread
+    unread.push(next.value)
+  }
+}
 
 /** The storage's own failure, or a new one for a defect of the program, which stops the node too. */
 const failureOf = (cause: Cause.Cause<StorageFailed>): StorageFailed => {

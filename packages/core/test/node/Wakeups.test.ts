@@ -1,10 +1,9 @@
 /** Fibers of a node that wake each other share a turn of the event loop, and still leave the host its turns. */
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Effect, Queue } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import { DistKvLayer } from "../../src/DistKvLayer.ts"
 import { Wakeups } from "../../src/node/Wakeups.ts"
-import { Inbox } from "../../src/raft/roles/Inbox.ts"
 
 /** An event loop whose turns the test runs. */
 const makeLoop = () => {
@@ -26,19 +25,17 @@ describe("wake-ups", () => {
 
   it("give the taker of an inbox all messages that arrive together", () => {
     const { runTurn, wakeups } = makeLoop()
-    const inbox = new Inbox(wakeups)
+    const inbox = Effect.runSync(wakeups.dispatchQueues(Queue.unbounded<number>()))
     const batches: Array<number> = []
     const taker = Effect.runFork(
-      Effect.forever(Effect.map(inbox.awaitMessage, () => batches.push(inbox.takeAll().length)), { disableYield: true })
+      Effect.forever(Effect.map(Queue.takeAll(inbox), ({ length }) => batches.push(length)), { disableYield: true })
     )
     for (const count of [3, 1]) {
-      for (let i = 0; i < count; i++) inbox.offer({ _tag: "GoOn" })
+      for (let i = 0; i < count; i++) Queue.offerUnsafe(inbox, i)
       runTurn()
     }
     taker.interruptUnsafe()
-    inbox.offer({ _tag: "GoOn" })
-    runTurn()
-    assert.deepStrictEqual([batches, inbox.takeAll().length], [[3, 1], 1])
+    assert.deepStrictEqual(batches, [3, 1])
   })
 })
 

@@ -4,15 +4,15 @@
  * A role's timer and its fibers for peers live in the role's scope and end with it. Unread messages go to the next
  * role.
  */
-import { Effect, FiberMap, type Scope } from "effect"
+import { Effect, FiberMap, Queue, type Scope } from "effect"
 import type { StorageFailed } from "../../DistKvError.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { LogStore } from "../../ports/LogStore.ts"
 import { warnOfSlowdowns } from "../catchup/SlowdownWarning.ts"
 import { Candidate } from "./Candidate.ts"
-import type { Inbox } from "./Inbox.ts"
 import type { Leader, ReadForPeer } from "./Leader.ts"
+import type { NodeMessage } from "./NodeMessage.ts"
 import type { NodeState } from "./NodeState.ts"
 import { Outsider } from "./Outsider.ts"
 import { earlyElectionTimer, electionTimer, heartbeatTimer, quorumTimer } from "./Timers.ts"
@@ -23,6 +23,8 @@ export interface Roles {
   readonly follow: () => RoleBehaviour
   readonly lead: (readForPeer: ReadForPeer) => Leader
 }
+
+type Inbox = Queue.Queue<NodeMessage>
 
 /** The most bytes read from the log at once for a follower that needs entries no longer in memory. */
 const catchUpBytes = 1024 * 1024
@@ -99,8 +101,7 @@ const pump = Effect.fnUntraced(function*(node: NodeState, inbox: Inbox, role: Ro
     node.conditions.check()
     let messages = turn.takeRest()
     if (messages.length === 0) {
-      yield* inbox.awaitMessage
-      messages = inbox.takeAll()
+      messages = yield* Queue.takeAll(inbox)
       node.parts.admission.emptied()
     }
     turn.run(role, messages)

@@ -39,7 +39,7 @@ const table = {
   "client.set": { ...loneWrites, steps: 150, needs: "http" },
   "http.get": { ...loneReads, steps: 150, needs: "http" },
   "http.set": { ...loneWrites, steps: 150, needs: "http" },
-  // A whole minute, since replicas look for each other once in that time.
+  // A whole minute, since releases up to 0.6.0 greet their peers once in that time.
   "idle": { steps: 60, everyMs: 1000, needs: "redis" }
 } satisfies Record<string, Row>
 

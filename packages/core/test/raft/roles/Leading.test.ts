@@ -57,8 +57,8 @@ describe("a leader's commit", () => {
 
 it("a leader forgets the level of a member that has left (I230)", () => {
   const harness = new NodeHarness({ membership: cluster(3, 1) }).lead([2])
-  const reports = [2, 4].map((from) => peer(from, { _tag: "LinkReport", term: term(2), links: [] }))
-  harness.deliver(accepted({ from: 2, term: 2, index: 1 }), ...reports)
+  const report = { _tag: "LinkReport", term: term(2), links: [], version: "test", full: false } as const
+  harness.deliver(accepted({ from: 2, term: 2, index: 1 }), peer(2, report), peer(4, report))
   assert.hasAllKeys(harness.node.reportedLevels, [id(2), id(4)])
   harness.administer({ _tag: "RemoveMember", id: id(4), force: true })
   harness.persist().deliver(accepted({ from: 2, term: 2, index: 2 }))

@@ -92,7 +92,7 @@ describe.runIf(isLinux)("a stop signal", { timeout }, () => {
       "start.sh": "trap 'echo stopping; wait' TERM; node service.mjs worker & node service.mjs & wait"
     })
     const run = project.start(`exec distkv run -- ${shell} start.sh`)
-    const [, worker = 0] = await Promise.all([run.awaitService(), run.awaitService("worker")])
+    const [, worker] = await Promise.all([run.awaitService(), run.awaitService("worker")])
     run.child.kill("SIGTERM")
     await Promise.all([run.awaitText(/service got SIGTERM/), run.awaitText(/worker got SIGTERM/)])
     await settle(run)
@@ -109,7 +109,7 @@ describe.runIf(isLinux)("a stop signal", { timeout }, () => {
       "start.sh": "trap 'kill %1; wait %1; kill %2; wait' TERM; node service.mjs & node service.mjs proxy & wait"
     })
     const run = project.start("exec distkv run -- bash start.sh")
-    const [, proxy = 0] = await Promise.all([run.awaitService(), run.awaitService("proxy")])
+    const [, proxy] = await Promise.all([run.awaitService(), run.awaitService("proxy")])
     run.child.kill("SIGTERM")
     await run.awaitText(/service got SIGTERM/)
     process.kill(proxy, "SIGHUP")

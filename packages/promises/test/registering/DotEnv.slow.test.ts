@@ -60,9 +60,11 @@ it("a store that was made without the file keeps its data and settings, until it
   assert.isFalse(existsSync(project.path("other")))
   project.write({ "raft/uses.dotenv": "" })
   const moved = { stdout: "1\n", stderr: "distkv info: single node in other, with settings from .env\n" }
-  expect(await project.run(count)).toMatchObject(moved)
+  // A port that the node has chosen itself may be taken before its next start, and it would warn of that.
+  const ports = { ...project.redis, DISTKV_RAFT: `127.0.0.1:${await drawPort()}` }
+  expect(await project.run(count, ports)).toMatchObject(moved)
   rmSync(project.path("raft/uses.dotenv"))
-  expect(await project.run(count)).toMatchObject({ ...moved, stdout: "2\n" })
+  expect(await project.run(count, ports)).toMatchObject({ ...moved, stdout: "2\n" })
 }, 600_000)
 
 it.for<[string, string]>([

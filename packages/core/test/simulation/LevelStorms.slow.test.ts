@@ -3,7 +3,7 @@ import { drawPlan, simulatePlan } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { ownFeatures } from "../../src/domain/Features.ts"
 
-const seeds = Number(process.env["DISTKV_SEEDS"] ?? (process.env["DISTKV_TESTS"] === "full" ? 50 : 3))
+const seeds = Number(process.env["DISTKV_SEEDS"] ?? (process.env["DISTKV_TESTS"] === "full" ? 50 : 12))
 
 it("the level rises only when no older member is left", () => {
   const happened = new Set<string>()

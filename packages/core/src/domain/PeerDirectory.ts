@@ -104,12 +104,10 @@ export const maySay = (standing: PeerStanding, peer: PeerIdentity, message: Peer
 export const firstCallId = 2 ** 52
 
 /** A message with what the transport knows of its sender. */
-export const envelopeOf = (peer: PeerIdentity, message: PeerMessage): Envelope => ({
-  from: peer.nodeId,
-  incarnation: peer.incarnation,
-  publicKey: peer.publicKey,
-  clusterId: peer.clusterId,
-  features: peer.features,
-  ...(peer.level !== undefined && { level: peer.level }),
-  message
-})
+export const envelopeOf = (peer: PeerIdentity, message: PeerMessage): Envelope => {
+  const { clusterId, features, incarnation, level, nodeId: from, publicKey } = peer
+  // Spreading the level would call into V8's runtime for each message.
+  return level === undefined
+    ? { from, incarnation, publicKey, clusterId, features, message }
+    : { from, incarnation, publicKey, clusterId, features, level, message }
+}

@@ -28,7 +28,7 @@
 import type { Entry, HistoryEvent, PreviousEntry, Revision } from "@distkv/core"
 import { hasEnd, putEnd } from "@distkv/core/internal"
 import { crc32 } from "node:zlib"
-import { putU64 } from "../io/U64.ts"
+import { putU32, putU64 } from "../io/U64.ts"
 
 export const firstVersion = 1
 export const pastVersion = 2
@@ -194,7 +194,7 @@ export class BlockWriter {
 const encodePast = (bytes: Buffer, start: number, replaced: Replaced, before: Revision | undefined): number => {
   const at = before === undefined ? start : putU64(bytes, start, before)
   if (replaced.kept === kept.elsewhere) return at
-  const valueAt = bytes.writeUInt32LE(replaced.length, at)
+  const valueAt = putU32(bytes, at, replaced.length)
   if (replaced.kept === kept.elsewhereLarge) return valueAt
   if (replaced.kept === kept.large) return bytes.writeUInt32LE(replaced.checksum, valueAt)
   bytes.set(replaced.value, valueAt)
@@ -210,7 +210,7 @@ const encodeEvent = (
 ): number => {
   const { entry, previous } = event
   putU64(bytes, start, event.revision)
-  bytes.writeUInt32LE(event.position, start + 8)
+  putU32(bytes, start + 8, event.position)
   putU64(bytes, start + 12, event.historyBytes)
   bytes[start + 20] = (entry === null ? 0 : hasEntry | (hasEnd(entry) ? entryLeased : 0)) |
     (previous === null ? 0 : hasPrevious | (hasEnd(previous) ? previousLeased : 0)) |
@@ -226,7 +226,7 @@ const encodeEvent = (
 
 const encodeEntry = (bytes: Buffer, start: number, entry: Entry, checksum: number | null): number => {
   const lengthAt = encodeMetadata(bytes, start, entry)
-  bytes.writeUInt32LE(entry.value.length, lengthAt)
+  putU32(bytes, lengthAt, entry.value.length)
   if (checksum !== null) return bytes.writeUInt32LE(checksum, start + entryHeaderBytes)
   bytes.set(entry.value, start + entryHeaderBytes)
   return start + entryHeaderBytes + entry.value.length

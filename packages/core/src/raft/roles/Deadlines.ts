@@ -22,7 +22,7 @@ export class Deadlines<A extends { readonly deadline: number }> {
     const slot = slotOf(item)
     if (slot < this.firstSlot) this.firstSlot = slot
     const set = this.slots.get(slot)
-    if (set === undefined) this.slots.set(slot, new Set([item]))
+    if (set === undefined) this.slots.set(slot, new Set<A>().add(item))
     else set.add(item)
   }
 

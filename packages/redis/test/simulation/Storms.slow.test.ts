@@ -56,6 +56,8 @@ const faults: Readonly<Record<string, Fault>> = {
 
 type Shape = RedisClusterOptions & { readonly learners?: number }
 
+const closesSubscribers = (seed: number): boolean => seed % 4 === 2
+
 const begin = (seed: number, { learners = 0, ...options }: Shape = {}): [RedisCluster, Workload, Prng] => {
   const random = makePrng(seed)
   const cluster = new RedisCluster({
@@ -63,7 +65,7 @@ const begin = (seed: number, { learners = 0, ...options }: Shape = {}): [RedisCl
     without: seed % 3 === 0 ? ["n1"] : [],
     // Faults may follow each other for long.
     outageTimeoutMs: 120_000,
-    closeSubscribers: seed % 4 === 2,
+    closeSubscribers: closesSubscribers(seed),
     nodes: seed % 5 === 0 ? 5 : 3,
     fuzz: seed % 2 === 0 ? { preemptEvery: 50 } : undefined,
     clocks: () => ({ wallOffsetMs: random.int(-3000, 3000) }),
@@ -149,7 +151,8 @@ it.for(listSeeds(isFull ? 60 : 2))(
       Object.keys(faults).filter((name) => name !== "changeVoters" && name !== "stallDisk")
     )
     assertOutcome(cluster, workload)
-    assert.isNotEmpty(workload.disturbances)
+    // Where subscribers stay connected, a run may disturb no client at all.
+    if (closesSubscribers(seed)) assert.isNotEmpty(workload.disturbances)
     assert.isAbove(Math.min(workload.counts.delivered, workload.counts.events), 0)
   }
 )

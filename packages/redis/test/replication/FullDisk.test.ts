@@ -47,6 +47,8 @@ it("a batch that is refused without warning has no effect, and its clients get O
   const { cluster, other, owner, sim } = begin("the followers")
   const [client, subscriber, waiter] = [cluster.connect(other), cluster.connect(owner), cluster.connect(other)]
   cluster.ask(subscriber, "SUBSCRIBE news")
+  // The state of a client without any reply is never taken from the owner (I213).
+  cluster.ask(client, "PING")
   waiter.send("BLPOP jobs 0")
   sim.run(100)
   const requests = ["GET a", `RPUSH jobs ${"v".repeat(100_000)} two`, "PUBLISH news one", "LLEN jobs", "SELECT 1"]

@@ -1,5 +1,5 @@
 /** Serves callers: their requests become messages to the role fiber, and settled requests become results. */
-import { Effect, Exit } from "effect"
+import { Effect, Exit, Result } from "effect"
 import type { Done } from "../DirectCalls.ts"
 import type { Consistency } from "../DistKv.ts"
 import {
@@ -188,7 +188,7 @@ export class Calls {
       consistency !== "linearizable" && demand.minRevision <= state.machine.revision && !demand.isPage &&
       !state.machine.isReplacing && (stale || onLease)
     ) {
-      const exit = this.lookNow(look, consistency)
+      const exit = this.lookNow(() => look(consistency))
       if (exit !== null) return this.endRead(0, exit, done)
     }
     this.countRead(1)
@@ -212,7 +212,7 @@ export class Calls {
           const left = Math.max(1, deadline - this.now())
           return this.beginRead({ ...demand, consistency: "linearizable" }, left, look, done)
         }
-        const exit = this.lookNow(look, stale || onLease ? consistency : "linearizable")
+        const exit = this.lookNow(() => look(stale || onLease ? consistency : "linearizable"))
         if (exit !== null) return this.endRead(this.secondsSince(began), exit, done)
         begun = true
         this.countRead(1)
@@ -233,16 +233,15 @@ export class Calls {
     done(exit)
   }
 
-  private lookNow<A, E>(look: Look<A, E>, consistency: Consistency): Exit.Exit<A, E | StorageFailed> | null {
-    try {
-      return look(consistency)
-    } catch (cause) {
-      const failure = isStorageFailed(cause)
-        ? cause
-        : new StorageFailed({ message: "the stored state could not be read", cause })
-      this.node.fail(failure)
-      return Exit.fail(failure)
-    }
+  private lookNow<A, E>(look: () => Exit.Exit<A, E> | null): Exit.Exit<A, E | StorageFailed> | null {
+    const seen = Result.try(look)
+    if (Result.isSuccess(seen)) return seen.success
+    const { failure: cause } = seen
+    const failure = isStorageFailed(cause)
+      ? cause
+      : new StorageFailed({ message: "the stored state could not be read", cause })
+    this.node.fail(failure)
+    return Exit.fail(failure)
   }
 
   private countWrite(change: number, bytes: number): void {

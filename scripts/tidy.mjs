@@ -13,8 +13,6 @@ const lines = { wanted: 300, max: 400 }
 const columns = 120
 
 const rulesFolder = "packages/core/src/raft/rules"
-/** A catalogue with one file for each invariant. */
-const largeFolders = ["packages/simulator/src/invariants"]
 
 /** @import { File, Problem } from "./tidy/paths.mjs" */
 
@@ -127,8 +125,8 @@ const all = tree.files.filter((path) => !/\.(png|svg|ico|woff2?)$/.test(path))
 const problems = [
   ...[checkFile, checkLines, checkManifest, checkLinks].flatMap((check) => all.flatMap(check)),
   ...all.flatMap((file) => checkMentionedPaths(tree, file)),
-  ...checkFolderSizes(tree, largeFolders),
-  ...checkGlobs(tree, "scripts/tidy.mjs", [rulesFolder, ...largeFolders].map((folder) => `${folder}/*`)),
+  ...checkFolderSizes(tree),
+  ...checkGlobs(tree, "scripts/tidy.mjs", [`${rulesFolder}/*`]),
   ...checkConfigurations(tree, all)
 ]
 for (const file of all.filter(isCode)) {

@@ -81,12 +81,11 @@ export const checkMentionedPaths = (tree, { path, text }) => {
 /**
  * A folder of the product with too many files needs subfolders by subject.
  * @param {Tree} tree
- * @param {ReadonlyArray<string>} exceptions
  * @returns {ReadonlyArray<Problem>}
  */
-export const checkFolderSizes = (tree, exceptions) => {
+export const checkFolderSizes = (tree) => {
   const product = tree.files.filter((file) => /^packages\/[^/]+\/(src|bin|dashboard)\//.test(file))
   return [...Map.groupBy(product, (file) => posix.dirname(file))]
-    .filter(([folder, { length }]) => length > maxFilesInFolder && !exceptions.includes(folder))
+    .filter(([, { length }]) => length > maxFilesInFolder)
     .map(([path, { length }]) => ({ path, message: `has ${length} files; at most ${maxFilesInFolder}` }))
 }

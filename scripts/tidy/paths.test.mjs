@@ -38,10 +38,10 @@ describe("the check of folder sizes", () => {
   /** @param {string} folder @param {number} length */
   const fill = (folder, length) => Array.from({ length }, (_, i) => `packages/core/${folder}/${i}.ts`)
 
-  it("limits each folder of the product, but not tests or exceptions", () => {
+  it("limits each folder of the product, but not those of tests", () => {
     const over = maxFilesInFolder + 1
-    const files = [...fill("src", over - 1), ...fill("src/a", over), ...fill("src/b", over), ...fill("test", over)]
-    const problems = checkFolderSizes(new Tree(files), ["packages/core/src/b"])
+    const files = [...fill("src", over - 1), ...fill("src/a", over), ...fill("test", over)]
+    const problems = checkFolderSizes(new Tree(files))
     assert.deepStrictEqual(problems.map(({ path }) => path), ["packages/core/src/a"])
   })
 })

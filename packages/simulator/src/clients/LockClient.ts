@@ -10,7 +10,7 @@ import {
 } from "@distkv/core"
 import { withRecipes } from "@distkv/core/internal/simulator"
 import { Effect, Option } from "effect"
-import type { LockHolders } from "../invariants/LockHolders.ts"
+import type { LockHolders } from "../invariants/history/LockHolders.ts"
 import { drawTtl, type LeaseClientParts } from "./LeaseClient.ts"
 
 export interface LockClientParts extends Omit<LeaseClientParts, "nextSerial"> {

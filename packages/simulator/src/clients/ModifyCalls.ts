@@ -4,7 +4,7 @@
  */
 import type { DistKv, Entry, EntryChange, ServiceError } from "@distkv/core"
 import { Effect } from "effect"
-import { marksIn } from "../invariants/AppliedHistory.ts"
+import { marksIn } from "../invariants/state/AppliedHistory.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { Call } from "./History.ts"
 import type { Moment } from "./StoreMoments.ts"

@@ -2,7 +2,7 @@
 import type { DistKv, Entry, ServiceError } from "@distkv/core"
 import { copyRange } from "@distkv/core/internal/simulator"
 import { Effect, Stream } from "effect"
-import { textOf } from "../invariants/AppliedHistory.ts"
+import { textOf } from "../invariants/state/AppliedHistory.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { ShownEntry } from "./EntryModel.ts"
 

@@ -3,7 +3,7 @@
  * it. It is written independently of the production rule, so that the two do not share mistakes.
  */
 import { type Command, type CommandOf, hasFeature, writesNote } from "@distkv/core/internal/simulator"
-import { textOf } from "../invariants/AppliedHistory.ts"
+import { textOf } from "../invariants/state/AppliedHistory.ts"
 import { choosePath, executeTxn } from "./SequentialTxn.ts"
 import { byBytes, isIn, type StoredEntry } from "./StoredEntries.ts"
 

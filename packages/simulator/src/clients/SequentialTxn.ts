@@ -1,7 +1,7 @@
 /** Transactions in the simplest form, written independently of the production rule; see `SequentialStore.ts`. */
 import type { Key } from "@distkv/core"
 import type { CommandOf, NestedGuard, TxnOperation, TxnOperationOf } from "@distkv/core/internal/simulator"
-import { textOf } from "../invariants/AppliedHistory.ts"
+import { textOf } from "../invariants/state/AppliedHistory.ts"
 import { listClaimSets } from "./SequentialClaim.ts"
 import { byBytes, isIn, type StoredEntry } from "./StoredEntries.ts"
 

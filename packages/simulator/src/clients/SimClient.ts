@@ -6,8 +6,8 @@
  */
 import type { DistKv, Entry, IdempotencyKey, NodeId, ServiceError } from "@distkv/core"
 import { Effect, Result } from "effect"
-import { type AppliedHistory, textOf } from "../invariants/AppliedHistory.ts"
-import { deadlineGraceMs } from "../invariants/FinalFailures.ts"
+import { deadlineGraceMs } from "../invariants/history/FinalFailures.ts"
+import { type AppliedHistory, textOf } from "../invariants/state/AppliedHistory.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimHost } from "../world/SimHost.ts"
 import type { ShownEntry } from "./EntryModel.ts"

@@ -1,5 +1,5 @@
 /** The store at each revision, and the cuts of its history, as the committed commands make them. */
-import type { AppliedCommand } from "../invariants/AppliedHistory.ts"
+import type { AppliedCommand } from "../invariants/state/AppliedHistory.ts"
 import { SequentialStore } from "./SequentialStore.ts"
 import type { StoredEntry } from "./StoredEntries.ts"
 

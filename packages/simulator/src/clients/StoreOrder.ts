@@ -3,8 +3,8 @@
  * committed commands are executed in order, each answer must match the store at its revision, and revisions must
  * respect real time: a call that starts after an answer at revision r sees at least r, and a write gets more than r.
  */
-import type { AppliedCommand } from "../invariants/AppliedHistory.ts"
-import { textOf } from "../invariants/AppliedHistory.ts"
+import type { AppliedCommand } from "../invariants/state/AppliedHistory.ts"
+import { textOf } from "../invariants/state/AppliedHistory.ts"
 import type { ShownEntry } from "./EntryModel.ts"
 import { type Call, type CallOutput, callText, resultText } from "./History.ts"
 import { compareModified } from "./ModifyCalls.ts"

@@ -14,7 +14,7 @@ import {
 } from "@distkv/core"
 import { type CommandOf, txnCommand } from "@distkv/core/internal/simulator"
 import { Effect } from "effect"
-import { textOf } from "../invariants/AppliedHistory.ts"
+import { textOf } from "../invariants/state/AppliedHistory.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { Call } from "./History.ts"
 import { entryText, executeTxn, type StoredEntries, type TxnEffect } from "./SequentialTxn.ts"

@@ -4,7 +4,7 @@
  */
 import type { ServiceError } from "@distkv/core"
 import { Effect, Exit, Stream } from "effect"
-import type { AppliedHistory } from "../invariants/AppliedHistory.ts"
+import type { AppliedHistory } from "../invariants/state/AppliedHistory.ts"
 import type { ClientParts } from "./SimClient.ts"
 import { WatchCheck } from "./WatchCheck.ts"
 import { runWatchStreams } from "./WatchStreamCalls.ts"

@@ -1,6 +1,6 @@
 /** Compares the messages of a watch with the committed log (I41). */
 import type { Entry, ReplacedEntry, WatchEvent, WatchMessage } from "@distkv/core"
-import { type AppliedHistory, textOf } from "../invariants/AppliedHistory.ts"
+import { type AppliedHistory, textOf } from "../invariants/state/AppliedHistory.ts"
 import type { ClientParts } from "./SimClient.ts"
 import { byBytes, type StoredEntry } from "./StoredEntries.ts"
 import type { StoreMoments } from "./StoreMoments.ts"

@@ -3,7 +3,7 @@
  * another client goes on from there, on any node.
  */
 import type { NodeId } from "@distkv/core"
-import type { AppliedHistory } from "../invariants/AppliedHistory.ts"
+import type { AppliedHistory } from "../invariants/state/AppliedHistory.ts"
 import { StoreMoments } from "./StoreMoments.ts"
 
 export interface WatchPlace {

@@ -12,7 +12,7 @@ import {
   type WatchFeed
 } from "@distkv/core/internal/simulator"
 import { Effect, type Scope, Stream } from "effect"
-import type { AppliedHistory } from "../invariants/AppliedHistory.ts"
+import type { AppliedHistory } from "../invariants/state/AppliedHistory.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { ClientParts } from "./SimClient.ts"
 import { changesAt, WatchCheck } from "./WatchCheck.ts"

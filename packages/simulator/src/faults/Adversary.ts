@@ -1,8 +1,8 @@
 /** Causes faults in a simulated cluster, at random times and places derived from the seed. */
 import { feature } from "@distkv/core/internal/simulator"
-import { exclusiveReadLease } from "../invariants/ExclusiveReadLease.ts"
+import { exclusiveReadLease } from "../invariants/consensus/ExclusiveReadLease.ts"
 import { majority } from "../invariants/GlobalView.ts"
-import { votersOf } from "../invariants/Voters.ts"
+import { votersOf } from "../invariants/membership/Voters.ts"
 import { type FaultClass, isQuiet, type SimPlan } from "../SimPlan.ts"
 import { ClosedLinks } from "../world/ClosedLinks.ts"
 import type { Prng } from "../world/Prng.ts"

@@ -10,7 +10,7 @@ import {
   type PublicKey,
   type Term
 } from "@distkv/core"
-import { forgedTerm } from "../invariants/Identity.ts"
+import { forgedTerm } from "../invariants/membership/Identity.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimDisk } from "../world/SimDisk.ts"
 import { publicKeyOf } from "../world/SimEndpoint.ts"

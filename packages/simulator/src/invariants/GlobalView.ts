@@ -22,9 +22,9 @@ import { mix32 } from "../world/Prng.ts"
 import type { SimDisk } from "../world/SimDisk.ts"
 import type { SimWorld } from "../world/SimWorld.ts"
 import { SnapshotLedger } from "../world/SnapshotLedger.ts"
-import { AppliedHistory } from "./AppliedHistory.ts"
 import type { Invariant } from "./Invariant.ts"
-import { votersOf } from "./Voters.ts"
+import { votersOf } from "./membership/Voters.ts"
+import { AppliedHistory } from "./state/AppliedHistory.ts"
 
 /** An entry's identity: `chain` covers it and everything before it. */
 export interface Mark {

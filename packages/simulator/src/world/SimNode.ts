@@ -21,7 +21,7 @@ import {
 } from "@distkv/core/internal/simulator"
 import { Cause, Context, Effect, Exit, type Fiber, Layer, Tracer } from "effect"
 import type { GlobalView } from "../invariants/GlobalView.ts"
-import { applyingMs } from "../invariants/ShortTurns.ts"
+import { applyingMs } from "../invariants/progress/ShortTurns.ts"
 import { ClosedLinks } from "./ClosedLinks.ts"
 import type { CrashPoint } from "./CrashPoint.ts"
 import { readProgramLevel } from "./Levels.ts"

@@ -202,7 +202,11 @@ export const upgradeAndRollBack = async (
 }
 
 /** Each version starts from the bucket that the other has written, with its keys and delayed jobs. */
-export const rollBackFromBucket = (project: string, tarball?: string): Promise<ReadonlyArray<Figure>> => {
+export const rollBackFromBucket = (
+  project: string,
+  from: Release,
+  tarball?: string
+): Promise<ReadonlyArray<Figure>> => {
   const current = makeCurrentSource(project)
-  return scaleToZero(installOldRelease(project, "0.5.0", tarball), undefined, [current, source, current])
+  return scaleToZero(installOldRelease(project, from, tarball), undefined, [current, source, current])
 }

@@ -286,7 +286,11 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
   }],
   ["redis-bucket-rollback", {
     description: "the same through an upgrade from 0.5.0, a rollback, and a second upgrade",
-    play: (project, _, oldTarball) => rollBackFromBucket(project, oldTarball)
+    play: (project, _, oldTarball) => rollBackFromBucket(project, "0.5.0", oldTarball)
+  }],
+  ["redis-bucket-rollback-0.6.0", {
+    description: "the same from 0.6.0",
+    play: (project, _, oldTarball) => rollBackFromBucket(project, "0.6.0", oldTarball)
   }],
   ["redis-copy", {
     description: "BullMQ's jobs complete after they were copied from Redis, and back",

@@ -107,7 +107,14 @@ const upgradeFrom = (old: OldRelease): RecipeScenario => ({
   }
 })
 
-const all = { sizes, next, throws, "upgrade": upgradeFrom("0.4.0"), "rollback": upgradeFrom("0.5.0") }
+const all = {
+  sizes,
+  next,
+  throws,
+  "upgrade": upgradeFrom("0.4.0"),
+  "rollback": upgradeFrom("0.5.0"),
+  "rollback-0.6.0": upgradeFrom("0.6.0")
+}
 
 export const recipeScenarios: ReadonlyArray<[string, Scenario]> = Object.entries(all)
   .flatMap(([name, { description, releases, run }]) =>

@@ -4,7 +4,7 @@ import { join, resolve } from "node:path"
 import { installTarball, packCheckout, withVersionsOf } from "../../client/Projects.ts"
 
 /** The releases to which a cluster can be rolled back. */
-export type OldRelease = "0.4.0" | "0.5.0"
+export type OldRelease = "0.4.0" | "0.5.0" | "0.6.0"
 
 /** `current` and `next` have the version under test, the latter with Next.js. */
 export type Release = "current" | "next" | OldRelease
@@ -32,7 +32,7 @@ export const installReleases = async (
   let current = given.tarball
   for (const release of releases) {
     const project = findProject(directory, release)
-    const tarball = release === "0.4.0" || release === "0.5.0"
+    const tarball = release !== "current" && release !== "next"
       ? given[`tarball-${release}`] ?? packCheckout(join(directory, `packed-${release}`), checkOut(release).root)
       : current ??= packCheckout(join(directory, "packed"))
     installTarball(project, resolve(tarball), [

@@ -29,6 +29,8 @@ const fill = async (bytes: number, write: (id: string, text: string) => Promise<
     const offer = () => write(`${bytes}-${next++}`, text).then(() => "accepted", ({ code }: DistKvError) => code)
     const ends = await Promise.all(Array.from({ length }, offer))
     expect(ends).not.toContain("InvalidRequest")
+    // A test that times out closes its store. Without this check, the loop would then block the process for ever.
+    expect(ends).not.toContain("Shutdown")
     if (ends.every((end) => end === "StorageFull")) return accepted
     accepted += bytes * ends.filter((end) => end === "accepted").length
   }

@@ -145,6 +145,8 @@ const fields = {
     withholdsMs: Schema.optionalKey(count),
     /** The sender's wall clock, if it has `countDowntime`. */
     wallMs: Schema.optionalKey(count),
+    /** The sender's wall clock, while an upgrade is unfinished (`MemberClocks.ts`). */
+    upgradeWallMs: Schema.optionalKey(count),
     /** The level of the sender's program, if it is above 1 (`Features.ts`). */
     level: Schema.optionalKey(count),
     /** The sender is short of CPU time (`CpuShortage.ts`), or was so lately. */

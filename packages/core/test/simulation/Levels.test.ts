@@ -1,6 +1,6 @@
 /** I140: which level a cluster has, and when it rises. */
 import { DistKv, ownFeatures, type Status, type Txn } from "@distkv/core"
-import { SimCluster } from "@distkv/simulator"
+import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { atLevel, finishUpgrade, ReplicaWorld, setLevel } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect } from "effect"
@@ -19,9 +19,9 @@ const readLevels = (cluster: SimCluster): ReadonlyArray<number> => {
 const readUpgrade = (cluster: SimCluster, id = "n1"): Status["upgrade"] =>
   cluster.call(id, DistKv.use((kv) => kv.status)).upgrade
 
-const startAt = (level: number, nodes = 3): SimCluster => {
+const startAt = (level: number, nodes = 3, options: SimClusterOptions = {}): SimCluster => {
   const features = level === 0 ? ownFeatures & ~feature.level : ownFeatures
-  const cluster = SimCluster.make({ nodes, features, ...atLevel(Math.max(1, level)) })
+  const cluster = SimCluster.make({ nodes, features, ...options, ...atLevel(Math.max(1, level)) })
   cluster.start()
   return cluster
 }
@@ -84,6 +84,21 @@ describe("an upgraded cluster", () => {
       assert.deepStrictEqual([cluster.call("n1", readLevel), readUpgrade(cluster)], [3, undefined])
     }
   )
+
+  it("sends no more reports for that time than a finished one", () => {
+    const [unfinished, finished] = [startAt(2), startAt(3)].map((cluster) => {
+      upgradeAll(cluster)
+      cluster.run(10_000)
+      let reports = 0
+      cluster.network.filter = ({ message }) => {
+        if (message._tag === "LinkReport") reports++
+        return "deliver"
+      }
+      cluster.run(60_000)
+      return reports
+    })
+    assert.closeTo(unfinished!, finished!, 2)
+  })
 
   it("shows its callers no lease for that time", () => {
     const cluster = startAt(1)
@@ -150,6 +165,71 @@ describe("an upgraded cluster", () => {
     assert.deepStrictEqual(readLevels(cluster), [1, 1, 1])
     assert.strictEqual(readUpgrade(cluster)?.rollbackTo, "0.5.0")
     assert.isNumber(readUpgrade(cluster)?.finishesAt)
+  })
+})
+
+describe.each([0, 1, 2])("a wrong clock in a cluster of level %i", (level) => {
+  const moveClock = (cluster: SimCluster, id: string, hours: number): void =>
+    cluster.node(id).host!.jumpWallClock(hours * hour)
+
+  const expectFinishAfter = (cluster: SimCluster, hours: number): void => {
+    restartAfter(cluster, hours - 0.1)
+    assert.strictEqual(cluster.call(cluster.leader()!, readLevel), level)
+    restartAfter(cluster, 0.1)
+    assert.strictEqual(cluster.call(cluster.leader()!, readLevel), 3)
+  }
+
+  it("does not end the 24 hours if it is the leader's, and jumps ahead", () => {
+    const cluster = startAt(level)
+    upgradeAll(cluster)
+    moveClock(cluster, cluster.leader()!, 48)
+    assert.deepStrictEqual(readLevels(cluster), [level, level, level])
+    expectFinishAfter(cluster, 24)
+  })
+
+  it("does not end them if it is a new leader's, to which nobody has reported yet", () => {
+    const cluster = startAt(level)
+    upgradeAll(cluster)
+    const next = findFollower(cluster)
+    moveClock(cluster, next, 48)
+    cluster.network.filter = ({ message }) => message._tag === "LinkReport" ? "drop" : "deliver"
+    cluster.call(next, DistKv.use((kv) => kv.transferLeadership(next)))
+    assert.deepStrictEqual([cluster.leader(), readLevels(cluster)], [next, [level, level, level]])
+  })
+
+  it("does not date their start back, even if its member leaves", () => {
+    const cluster = startAt(level)
+    const [behind, other] = [cluster.leader()!, findFollower(cluster)]
+    moveClock(cluster, behind, -48)
+    upgradeAll(cluster)
+    assert.deepStrictEqual([cluster.leader(), typeof readUpgrade(cluster)?.finishesAt], [behind, "number"])
+    cluster.node(behind).onEnd = () => {}
+    cluster.call(other, DistKv.use((kv) => kv.members.remove(behind)))
+    cluster.run(3000)
+    assert.strictEqual(cluster.call(other, readLevel), level)
+  })
+
+  it("lengthens them by its error", () => {
+    const cluster = startAt(level, 3, { clocks: (id) => ({ wallOffsetMs: id === "n2" ? -5 * hour : 0 }) })
+    upgradeAll(cluster)
+    expectFinishAfter(cluster, 29)
+  })
+
+  it("does not keep a caller from finishing", () => {
+    const cluster = startAt(level)
+    moveClock(cluster, findFollower(cluster), -1000)
+    upgradeAll(cluster)
+    assert.strictEqual(cluster.call("n1", Effect.andThen(finishUpgrade, readLevel)), 3)
+  })
+
+  it("that was far ahead lets them begin anew once it is corrected", () => {
+    const cluster = startAt(level)
+    const ahead = findFollower(cluster)
+    moveClock(cluster, ahead, 1000)
+    upgradeAll(cluster)
+    moveClock(cluster, ahead, -1000)
+    cluster.run(10_000)
+    expectFinishAfter(cluster, 24)
   })
 })
 

@@ -62,6 +62,7 @@ export class PromotionCheck {
       if (this.replication.progress.has(id)) continue
       this.reports.delete(id)
       this.node.reportedLevels.delete(id)
+      this.node.reportedClocks.delete(id)
     }
   }
 

@@ -13,6 +13,7 @@ import { readNote } from "../notes/Notes.ts"
 import type { NoteWriter } from "../notes/NoteWriter.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import type { Change } from "../rules/Reconfiguration.ts"
+import { type MemberClocks, readMemberClocks } from "./MemberClocks.ts"
 import { findLevel } from "./OlderPeers.ts"
 
 const rollbackMs = 24 * 60 * 60 * 1000
@@ -26,6 +27,8 @@ interface Support {
   readonly levels: ReadonlyMap<NodeId, number>
   /** The other members. */
   readonly away: ReadonlyArray<NodeId>
+  /** Null while a member is away, or has yet to report its clock. */
+  readonly clocks: MemberClocks | null
 }
 
 /** A disconnected member may return with an older version, so its last announcement does not count. */
@@ -39,10 +42,12 @@ const findSupport = (node: NodeState): Support => {
     const level = (featuresOf(id) & feature.level) === 0 ? 0 : findLevel(node, id)
     if (level !== null) levels.set(id, level)
   }
+  const away = others.filter((id) => !levels.has(id))
   return {
     common: others.reduce((common, id) => common & featuresOf(id), ownFeatures),
     levels,
-    away: others.filter((id) => !levels.has(id))
+    away,
+    clocks: away.length === 0 ? readMemberClocks(node, levels) : null
   }
 }
 
@@ -63,15 +68,15 @@ const hasBegun = (since: number | undefined, now: number): boolean => since !== 
 
 const noteFirstLevel = (node: NodeState, notes: NoteWriter, support: Support): void => {
   if (levelOf(node.membership) > 0 || listOlder(support, 1).length > 0) return notes.write("upgrade", null)
-  const [now, since] = [node.parts.wallClock(), readNote(node.machine.leases, "upgrade")?.[0]]
-  if (support.away.length === 0 && !hasBegun(since, now)) notes.write("upgrade", [now])
+  const [now, since] = [support.clocks?.latest, readNote(node.machine.leases, "upgrade")?.[0]]
+  if (now !== undefined && !hasBegun(since, now)) notes.write("upgrade", [now])
 }
 
-const noteLaterLevel = (node: NodeState, notes: NoteWriter, { away, levels }: Support): void => {
+const noteLaterLevel = (node: NodeState, notes: NoteWriter, { clocks, levels }: Support): void => {
   const lowest = Math.min(...levels.values())
-  const [now, [noted = 0, since] = []] = [node.parts.wallClock(), readNote(node.machine.leases, "level") ?? undefined]
+  const [now, [noted = 0, since] = []] = [clocks?.latest, readNote(node.machine.leases, "level") ?? undefined]
   if (lowest < noted || lowest <= Math.max(1, levelOf(node.membership))) return notes.write("level", null)
-  if (away.length === 0 && (noted < lowest || !hasBegun(since, now))) notes.write("level", [lowest, now])
+  if (now !== undefined && (noted < lowest || !hasBegun(since, now))) notes.write("level", [lowest, now])
 }
 
 /** Keeps the notes that say since when all members are upgraded. Both times run side by side, so none waits twice. */
@@ -112,9 +117,9 @@ export const raiseFeatures = (node: NodeState): Change => {
     return unchanged
   }
   const [step, support] = [findNextStep(node), findSupport(node)]
+  const isDue = step !== null && support.clocks !== null && support.clocks.earliest >= step.dueAt
   // The entries of earlier leaders may remove the note, so they must be applied first.
-  const isDue = step !== null && parts.wallClock() >= step.dueAt && log.termAt(machine.applied) === term
-  const mayRise = isDue && support.away.length === 0 && listOlder(support, step.level).length === 0
+  const mayRise = isDue && log.termAt(machine.applied) === term && listOlder(support, step.level).length === 0
   return switchOn(node, support, mayRise ? step.level : 0)
 }
 

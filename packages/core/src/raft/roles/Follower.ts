@@ -13,6 +13,7 @@ import { logStart } from "../../domain/Position.ts"
 import type { StoreClock } from "../leases/StoreClock.ts"
 import { DeferredApplying } from "../log/DeferredApplying.ts"
 import { announce, mustAnnounce, takeLeavingReply } from "../membership/Announcing.ts"
+import { reportClock } from "../membership/MemberClocks.ts"
 import { withholdsMs } from "../reads/VoteWithholding.ts"
 import { matchAppend } from "../rules/LogMatching.ts"
 import { RepeatedReports } from "../timing/RepeatedReports.ts"
@@ -270,6 +271,7 @@ export class Follower implements RoleBehaviour {
       ...(node.parts.countDowntime && (features & feature.level) !== 0 ? { wallMs: node.parts.wallClock() } : {}),
       ...(node.now < this.starvedUntil && (features & feature.level) !== 0 ? { starved: true } : {}),
       ...((features & feature.level) !== 0 ? toLevelField(node.parts.level()) : {}),
+      ...reportClock(node, features),
       ...this.watched.report(features),
       ...announce(node, features),
       ...(space === undefined ? {} : { space })

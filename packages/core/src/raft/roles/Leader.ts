@@ -65,6 +65,7 @@ export class Leader implements Leadership, RoleBehaviour {
     this.traces = traces
     node.setLeader(node.id)
     node.reportedLevels.clear()
+    node.reportedClocks.clear()
     this.replication = new Replication(node, readForPeer)
     this.beatPace = new BeatPace(node, this.replication)
     this.changes = new MembershipChanges(node, this.replication, (membership) => this.configure(membership))
@@ -227,6 +228,7 @@ export class Leader implements Leadership, RoleBehaviour {
         this.space.reported(from, message.space)
         this.leases.downtime?.reported(from, message.wallMs)
         node.reportedLevels.set(from, message.level ?? 1)
+        if (message.upgradeWallMs !== undefined) node.reportedClocks.set(from, message.upgradeWallMs - node.now)
         this.changes.promotion.reported(from, message)
         return this.departures.reply(from, this.log.isSettled)
       case "StateDigest":

@@ -16,7 +16,8 @@ export class RepeatedReports {
   /** Call it with each report, also with those that are sent in any case. */
   isNeeded(report: PeerMessageOf<"LinkReport">): boolean {
     const room = report.space?.room ?? 0
-    const text = JSON.stringify({ ...report, space: { ...report.space, room: 0 } })
+    // The leader counts the time on by itself, so a later reading of the clock is no news.
+    const text = JSON.stringify({ ...report, upgradeWallMs: undefined, space: { ...report.space, room: 0 } })
     if (text !== this.text || Math.abs(room - this.room) > roomShare * this.room) {
       this.text = text
       this.room = room

@@ -55,17 +55,20 @@ describe("a leader's commit", () => {
   })
 })
 
-it("a leader forgets the level of a member that has left (I230)", () => {
+it("a leader forgets the level and the clock of a member that has left (I230)", () => {
   const harness = new NodeHarness({ membership: cluster(3, 1) }).lead([2])
   const report = { _tag: "LinkReport", term: term(2), links: [], version: "test", full: false } as const
-  harness.deliver(accepted({ from: 2, term: 2, index: 1 }), peer(2, report), peer(4, report))
+  harness.deliver(accepted({ from: 2, term: 2, index: 1 }))
+  harness.deliver(peer(2, { ...report, upgradeWallMs: 1 }), peer(4, { ...report, upgradeWallMs: 1 }))
   assert.hasAllKeys(harness.node.reportedLevels, [id(2), id(4)])
+  assert.hasAllKeys(harness.node.reportedClocks, [id(2), id(4)])
   harness.administer({ _tag: "RemoveMember", id: id(4), force: true })
   harness.persist().deliver(accepted({ from: 2, term: 2, index: 2 }))
   for (let round = 2; round < 60; round++) {
     harness.elapse(100).deliver(beat, accepted({ from: 2, term: 2, index: 2, round }))
   }
   assert.hasAllKeys(harness.node.reportedLevels, [id(2)])
+  assert.hasAllKeys(harness.node.reportedClocks, [id(2)])
 })
 
 describe("what a leader knows of its members' keys", () => {

@@ -290,6 +290,8 @@ try {
   for (const name of names) {
     const { state } = JSON.parse(runCommand("new", name, "verify", "--json")) as { state: { digest: string | null } }
     if (state.digest === null) fail(`${name} has no digest of its state`)
+    const log = readFileSync(logFileFor(join(home, name)), "utf8")
+    if (log.includes("violated the protocol")) fail(`${name} could not read a message of a peer`)
   }
   await tryDowngrade()
   console.log(

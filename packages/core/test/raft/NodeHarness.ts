@@ -51,6 +51,8 @@ export interface HarnessOptions extends Partial<Pick<NodeParts, "clockDrift" | "
   readonly random?: ReadonlyArray<number>
   /** The node forwards writes without a session of its own, as it does until it has one. */
   readonly sessionless?: boolean
+  /** The level of its program. Default: 1. */
+  readonly level?: number
 }
 
 interface Sent<M extends PeerMessage = PeerMessage> {
@@ -129,7 +131,7 @@ export class NodeHarness {
       limits: { ...defaultLimits, ...options.limits },
       countDowntime: false,
       wallClock: () => this.wallClock,
-      level: () => 1,
+      level: () => options.level ?? 1,
       historyFloor: { ms: 0, bytes: 0 },
       admission: new Admission(defaultLimits),
       maxDirtyBytes: options.maxDirtyBytes ?? Number.POSITIVE_INFINITY,

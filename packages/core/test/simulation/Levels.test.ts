@@ -32,6 +32,17 @@ const upgradeAll = (cluster: SimCluster): void => {
   cluster.run(1000)
 }
 
+/** The transports of so many starts tell no levels, like one that was written for an earlier release. */
+const hideLevels = ({ network }: SimCluster, starts: number): void => {
+  const makeTransport = network.transport.bind(network)
+  let left = starts
+  network.transport = (...args) => {
+    const { open, publicKey } = makeTransport(...args)
+    if (left-- <= 0) return { open, publicKey }
+    return { publicKey, open: (...own) => Effect.map(open(...own), ({ level: _, ...rest }) => rest) }
+  }
+}
+
 const findFollower = (cluster: SimCluster): string => cluster.ids.find((id) => id !== cluster.leader())!
 
 const releases = ["0.4.0", "0.5.0", "0.6.0"]
@@ -98,6 +109,26 @@ describe("an upgraded cluster", () => {
       return reports
     })
     assert.closeTo(unfinished!, finished!, 2)
+  })
+
+  it.each([1, 2])("tells a leader of level %i no clock, at which that would close the connection", (level) => {
+    const cluster = startAt(level)
+    const clocks = new Set<number | undefined>()
+    cluster.network.filter = ({ message }) => {
+      if (message._tag === "LinkReport") clocks.add(message.upgradeWallMs)
+      return "deliver"
+    }
+    setLevel(cluster, 3, cluster.ids.filter((id) => id !== cluster.leader()))
+    cluster.run(5000)
+    assert.deepStrictEqual([...clocks], [undefined])
+  })
+
+  it.each([1, 2, 3])("rises after 24 hours although %i transports tell no levels", (count) => {
+    const cluster = startAt(2)
+    upgradeAll(cluster)
+    hideLevels(cluster, count)
+    restartAfter(cluster, 24)
+    assert.deepStrictEqual(readLevels(cluster), [3, 3, 3])
   })
 
   it("shows its callers no lease for that time", () => {
@@ -313,11 +344,7 @@ describe("the finish", () => {
 
   it("needs the leader if the transport tells no levels, and relies on the followers' reports", () => {
     const cluster = SimCluster.make(atLevel(1))
-    const makeTransport = cluster.network.transport.bind(cluster.network)
-    cluster.network.transport = (...args) => {
-      const { open, publicKey } = makeTransport(...args)
-      return { publicKey, open: (...own) => Effect.map(open(...own), ({ level: _, ...rest }) => rest) }
-    }
+    hideLevels(cluster, 3)
     cluster.start()
     const [leader, follower] = [cluster.leader()!, findFollower(cluster)]
     setLevel(cluster, 3, cluster.ids.filter((id) => id !== follower))

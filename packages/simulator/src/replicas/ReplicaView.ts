@@ -83,7 +83,8 @@ export class ReplicaView extends GlobalView {
   override sent(...args: Parameters<GlobalView["sent"]>): void {
     const [from, to, message]: [NodeId, NodeId, PeerMessage, unknown] = args
     if (message._tag === "AppendReply" || message._tag === "LinkReport") this.senders.set(message, from)
-    const isNew = message._tag === "LinkReport" && (message.voter ?? message.disk) !== undefined
+    const isNew = message._tag === "LinkReport" &&
+      (message.voter ?? message.disk ?? message.upgradeWallMs) !== undefined
     if (isNew && this.options.readLevel(to) < 3) this.violate("I228", `${to} cannot read the report of ${from}`)
     super.sent(...args)
   }

@@ -4,13 +4,10 @@
  * The time for a rollback begins by the latest clock and ends by the earliest. So a wrong clock can lengthen it, but
  * cannot shorten it while another member's clock is right (I140).
  */
-import { feature } from "../../domain/Features.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import { levelOf } from "../../domain/Membership.ts"
+import type { PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
-
-/** Programs of a lower level do not report their clock. */
-const firstReportingLevel = 3
 
 /** Milliseconds since 1970. */
 export interface MemberClocks {
@@ -18,18 +15,31 @@ export interface MemberClocks {
   readonly latest: number
 }
 
-/** The part of a follower's report that tells its clock. `features` are those of the leader. */
-export const reportClock = ({ membership, parts }: NodeState, features: number): { readonly upgradeWallMs?: number } =>
-  (features & feature.level) !== 0 && levelOf(membership) < parts.level() ? { upgradeWallMs: parts.wallClock() } : {}
+/** True if this node and a peer of this level both know `upgradeWallMs`. Older leaders close the connection at it. */
+const sharesClocks = ({ parts }: NodeState, level: number): boolean => Math.min(level, parts.level()) >= 3
 
-/** Reads the clocks of the members that have these levels. Null until all have reported that are able to. */
+/** The part of a follower's report that tells its clock. It is empty if the transport tells no levels. */
+export const reportClock = (node: NodeState, leader: NodeId): { readonly upgradeWallMs?: number } => {
+  const { membership, parts } = node
+  const isWanted = levelOf(membership) < parts.level() && sharesClocks(node, parts.transport.level?.(leader) ?? 1)
+  return isWanted ? { upgradeWallMs: parts.wallClock() } : {}
+}
+
+/** Takes the clock from a follower's report, or notes that this follower cannot tell it. */
+export const takeClock = (node: NodeState, from: NodeId, report: PeerMessageOf<"LinkReport">): void => {
+  const { level = 1, upgradeWallMs } = report
+  if (!sharesClocks(node, level)) node.reportedClocks.delete(from)
+  else node.reportedClocks.set(from, upgradeWallMs === undefined ? null : upgradeWallMs - node.now)
+}
+
+/** Reads the clocks of the members that have these levels. Null until all have reported that are new enough. */
 export const readMemberClocks = (node: NodeState, levels: ReadonlyMap<NodeId, number>): MemberClocks | null => {
   const times = [node.parts.wallClock()]
   for (const [id, level] of levels) {
-    if (id === node.id || level < firstReportingLevel) continue
+    if (id === node.id || !sharesClocks(node, level)) continue
     const offset = node.reportedClocks.get(id)
     if (offset === undefined) return null
-    times.push(Math.floor(node.now + offset))
+    if (offset !== null) times.push(Math.floor(node.now + offset))
   }
   return { earliest: Math.min(...times), latest: Math.max(...times) }
 }

@@ -271,7 +271,7 @@ export class Follower implements RoleBehaviour {
       ...(node.parts.countDowntime && (features & feature.level) !== 0 ? { wallMs: node.parts.wallClock() } : {}),
       ...(node.now < this.starvedUntil && (features & feature.level) !== 0 ? { starved: true } : {}),
       ...((features & feature.level) !== 0 ? toLevelField(node.parts.level()) : {}),
-      ...reportClock(node, features),
+      ...reportClock(node, node.leader),
       ...this.watched.report(features),
       ...announce(node, features),
       ...(space === undefined ? {} : { space })

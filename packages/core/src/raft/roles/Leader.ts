@@ -17,6 +17,7 @@ import { LeaderLog } from "../log/LeaderLog.ts"
 import { Replication } from "../log/Replication.ts"
 import type { Departures } from "../membership/Departures.ts"
 import { LeadershipTransfer } from "../membership/LeadershipTransfer.ts"
+import { takeClock } from "../membership/MemberClocks.ts"
 import { MembershipChanges } from "../membership/MembershipChanges.ts"
 import { Reporting } from "../membership/Reporting.ts"
 import { LeaderReads } from "../reads/LeaderReads.ts"
@@ -228,7 +229,7 @@ export class Leader implements Leadership, RoleBehaviour {
         this.space.reported(from, message.space)
         this.leases.downtime?.reported(from, message.wallMs)
         node.reportedLevels.set(from, message.level ?? 1)
-        if (message.upgradeWallMs !== undefined) node.reportedClocks.set(from, message.upgradeWallMs - node.now)
+        takeClock(node, from, message)
         this.changes.promotion.reported(from, message)
         return this.departures.reply(from, this.log.isSettled)
       case "StateDigest":

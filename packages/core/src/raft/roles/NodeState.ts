@@ -144,8 +144,8 @@ export class NodeState {
   readonly diskSpeed = new DiskSpeed(this)
   /** The levels that followers have reported to this node since it last became the leader. */
   readonly reportedLevels = new Map<NodeId, number>()
-  /** The wall clocks that they have reported during an upgrade, each less this node's monotonic clock. */
-  readonly reportedClocks = new Map<NodeId, number>()
+  /** Their wall clocks during an upgrade, each less this node's monotonic clock; null if a report had none. */
+  readonly reportedClocks = new Map<NodeId, number | null>()
   /** Null unless this node leads. */
   leadership: Leadership | null = null
 

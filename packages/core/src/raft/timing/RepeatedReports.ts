@@ -17,7 +17,8 @@ export class RepeatedReports {
   isNeeded(report: PeerMessageOf<"LinkReport">): boolean {
     const room = report.space?.room ?? 0
     // The leader counts the time on by itself, so a later reading of the clock is no news.
-    const text = JSON.stringify({ ...report, upgradeWallMs: undefined, space: { ...report.space, room: 0 } })
+    const upgradeWallMs = report.upgradeWallMs === undefined ? undefined : 0
+    const text = JSON.stringify({ ...report, upgradeWallMs, space: { ...report.space, room: 0 } })
     if (text !== this.text || Math.abs(room - this.room) > roomShare * this.room) {
       this.text = text
       this.room = room

@@ -56,10 +56,11 @@ describe("a leader's commit", () => {
 })
 
 it("a leader forgets the level and the clock of a member that has left (I230)", () => {
-  const harness = new NodeHarness({ membership: cluster(3, 1) }).lead([2])
+  const harness = new NodeHarness({ membership: cluster(3, 1), level: 3 }).lead([2])
   const report = { _tag: "LinkReport", term: term(2), links: [], version: "test", full: false } as const
   harness.deliver(accepted({ from: 2, term: 2, index: 1 }))
-  harness.deliver(peer(2, { ...report, upgradeWallMs: 1 }), peer(4, { ...report, upgradeWallMs: 1 }))
+  const timed = { ...report, level: 3, upgradeWallMs: 1 }
+  harness.deliver(peer(2, timed), peer(4, timed))
   assert.hasAllKeys(harness.node.reportedLevels, [id(2), id(4)])
   assert.hasAllKeys(harness.node.reportedClocks, [id(2), id(4)])
   harness.administer({ _tag: "RemoveMember", id: id(4), force: true })

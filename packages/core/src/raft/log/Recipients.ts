@@ -16,7 +16,7 @@ import type { Progress } from "../rules/Progress.ts"
 import { isQuorum, majority } from "../rules/Quorum.ts"
 
 /** A leader's first entry, and those on which members act as soon as they have them, before the commit. */
-export const urgentKinds: ReadonlySet<number> = new Set([
+const urgentKinds: ReadonlySet<number> = new Set([
   commandKind.NoOp,
   commandKind.Configure,
   commandKind.CreateToken,

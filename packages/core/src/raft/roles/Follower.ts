@@ -11,7 +11,6 @@ import type { Envelope, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogId, LogIndex } from "../../domain/Position.ts"
 import { logStart } from "../../domain/Position.ts"
 import type { StoreClock } from "../leases/StoreClock.ts"
-import { DeferredApplying } from "../log/DeferredApplying.ts"
 import { announce, mustAnnounce, takeLeavingReply } from "../membership/Announcing.ts"
 import { reportClock } from "../membership/MemberClocks.ts"
 import { withholdsMs } from "../reads/VoteWithholding.ts"
@@ -31,8 +30,6 @@ export interface CommitInterest {
   appended(entries: ReadonlyArray<LogEntry>): void
   /** True if a report to the leader is needed before it is due. */
   readonly isUrgent: boolean
-  /** True if this node has a watch. */
-  readonly isWatched: boolean
   /** Called for each report. `features` are the leader's. */
   report(features: number): Pick<PeerMessageOf<"LinkReport">, "watched" | "watches">
   /** A new term has begun. */
@@ -47,7 +44,6 @@ export class Follower implements RoleBehaviour {
   private readonly storeClock: Pick<StoreClock, "hear">
   private readonly watched: CommitInterest
   private readonly testimony: Testimony
-  private readonly deferring: DeferredApplying
   /** The highest index up to which this log is known to match the leader's. */
   private matched = 0 as LogIndex
   /** The highest round of contact received from the leader. */
@@ -74,12 +70,10 @@ export class Follower implements RoleBehaviour {
     this.storeClock = storeClock
     this.watched = watched
     this.testimony = new Testimony(node)
-    this.deferring = new DeferredApplying(node)
   }
 
   step(message: NodeMessage): void {
     const { node } = this
-    this.deferring.note(message, this.round)
     switch (message._tag) {
       case "Peer":
         if (mayListen(node, message.envelope)) this.receive(message.envelope)
@@ -107,7 +101,6 @@ export class Follower implements RoleBehaviour {
     if (this.watched.isUrgent || this.node.space.isNews) this.reportLinks()
     passOn(this.node)
     this.node.dispatch()
-    if (this.deferring.endTurn(this.watched.isWatched)) return this.node.observeStep()
     this.node.apply()
     this.node.answerCallers()
   }

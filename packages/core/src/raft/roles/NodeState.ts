@@ -359,11 +359,6 @@ export class NodeState {
     if (this.log.windowBytes > spareBytes) {
       this.log.evict(Math.min(done, this.leadership?.replicated() ?? done) as LogIndex, spareBytes)
     }
-    this.observeStep()
-  }
-
-  /** Shows the observer the state at the end of a turn. */
-  observeStep(): void {
     if (this.parts.observer !== null) this.parts.observer.stepped(this.view)
   }
 

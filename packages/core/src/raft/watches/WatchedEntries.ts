@@ -50,10 +50,6 @@ export class WatchedEntries implements CommitInterest {
     }
   }
 
-  get isWatched(): boolean {
-    return this.watches.count > 0
-  }
-
   get isUrgent(): boolean {
     return this.ranges?.isUrgent ?? (!this.hasAsked && this.isWatchedAfter(this.node.commit))
   }

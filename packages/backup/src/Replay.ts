@@ -43,6 +43,9 @@ const checkpointBytes = 8 * 1024 * 1024
 /** The number of entries between two pauses for other fibers. */
 const entriesPerTurn = 500
 
+const isCheckpointDue = (machine: StateMachine): boolean =>
+  machine.dirtyBytes >= checkpointBytes || machine.checkpointMemory >= machine.checkpointMemoryBound
+
 /** The records of a stretch, each checked against the one before it. */
 export const readRecords = (chain: Chain, first: number, last: number): Stream.Stream<ChainRecord, ChainError> =>
   Stream.suspend(() => {
@@ -84,6 +87,7 @@ export class Replayed {
             const entry = entries[next++]!
             machine.apply(entry)
             this.term = entry.term
+            if (isCheckpointDue(machine)) break
           }
         },
         catch: (cause) =>
@@ -93,7 +97,7 @@ export class Replayed {
       })
       const flaw = flawOfFeatures(machine.membership.features ?? 0, machine.membership.level)
       if (flaw !== null) return yield* new StorageFailed({ message: flaw })
-      yield* machine.dirtyBytes < checkpointBytes ? Effect.yieldNow : this.checkpoint
+      yield* isCheckpointDue(machine) ? this.checkpoint : Effect.yieldNow
     }
   })
 

@@ -21,7 +21,9 @@ import { takeDirectory } from "./directory/Replacement.ts"
 import { isPartlyAside, setAside } from "./directory/SettingAside.ts"
 import { noRoomForIndex } from "./expiry/IndexBuild.ts"
 import { Disk } from "./io/Disk.ts"
+import { readDiskWaitMs } from "./io/DiskWaits.ts"
 import { FailStop, started, storageFailed } from "./io/Failure.ts"
+import { boundCheckpointMemory, MemoryBytes } from "./io/Memory.ts"
 import { requireSync } from "./io/requireSync.ts"
 import { type EnvironmentOptions, openEnvironment, prepareFiles } from "./lmdb/Environment.ts"
 import { requireLmdb } from "./lmdb/Library.ts"
@@ -109,7 +111,7 @@ const openStores = Effect.fnUntraced(
     settings: Resolved,
     failStop: FailStop
   ): Effect.fn.Return<Context.Context<LogStore | StateStore>, StartError, Scope.Scope> {
-    const disk = yield* Disk
+    const [disk, memoryBytes] = [yield* Disk, yield* MemoryBytes]
     yield* requireSync
     yield* requireLmdb
     yield* Effect.acquireRelease(Effect.sync(holdFileThreads), (release) => Effect.sync(release))
@@ -121,7 +123,7 @@ const openStores = Effect.fnUntraced(
     const shared = { disk, failStop, commitTimeoutMs: settings.commitTimeoutMs, abandoned: lock.keep }
     const run = Effect.runForkWith(yield* Effect.context())
     const warn = (message: string): void => void run(Effect.logWarning(message))
-    const stateFile = { ...shared, warn, path: join(settings.directory, "state.mdb"), name: "state" }
+    const stateFile = { ...shared, warn, memoryBytes, path: join(settings.directory, "state.mdb"), name: "state" }
     const identityFile = join(settings.directory, "identity.json")
 
     for (const file of [identityFile, settings.markFile]) {
@@ -172,7 +174,7 @@ const openStores = Effect.fnUntraced(
     yield* Effect.forkScoped(Effect.forever(Effect.andThen(sleepUntilTick(1000), raiseMark)))
     return Context.mergeAll(
       Context.make(LogStore, logStore(stores.log, settings, spaceLeft)),
-      Context.make(StateStore, stateStore(stores.state, volume, () => stateEnvironment.fileBytes))
+      Context.make(StateStore, stateStore(stores.state, volume, memoryBytes, () => stateEnvironment.fileBytes))
     )
   }
 )
@@ -238,7 +240,12 @@ const logStore = (
     spaceLeft: started(`the free space of ${directory} cannot be read`, spaceLeft)
   })
 
-const stateStore = (state: LmdbState, volume: Volume, sizeUnsafe: () => number): StateStore["Service"] =>
+const stateStore = (
+  state: LmdbState,
+  volume: Volume,
+  memoryBytes: number,
+  sizeUnsafe: () => number
+): StateStore["Service"] =>
   StateStore.of({
     recover: started("the state cannot be read", () => state.recover()),
     checkpoint: (checkpoint) => started("the state cannot be written", () => state.checkpoint(checkpoint)),
@@ -256,6 +263,8 @@ const stateStore = (state: LmdbState, volume: Volume, sizeUnsafe: () => number):
     space: attempt("the state cannot be read", () => volume.space),
     discard: (last, rows) => started("the state cannot be discarded", () => state.discard(last, rows)),
     discardedFor: () => state.discardedFor,
+    checkpointMemoryBytes: boundCheckpointMemory(memoryBytes),
+    diskWaitMs: readDiskWaitMs,
     sizeUnsafe
   })
 

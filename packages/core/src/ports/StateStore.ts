@@ -215,8 +215,11 @@ export interface PastStore {
   /**
    * Passes the first `most` present keys of a forward scan, and counts those that were created at or before
    * `createdBy`. If that is null, it counts all, and should not read their rows. Without this member, a count scans.
+   * Once it has waited `maxWaitMs` for a disk, it may stop after fewer keys, but passes at least one.
    */
-  readonly countUnsafe?: ((scan: Scan, most: number, createdBy: Revision | null) => KeyCount) | undefined
+  readonly countUnsafe?:
+    | ((scan: Scan, most: number, createdBy: Revision | null, maxWaitMs?: number) => KeyCount)
+    | undefined
 }
 
 /** The disk space of a state, in bytes. */
@@ -299,6 +302,16 @@ export class StateStore extends Context.Service<StateStore, {
   readonly expiry?: ExpiryIndex | undefined
   /** The size of the state on disk, in bytes. A store in memory does not have it. */
   readonly sizeUnsafe?: (() => number) | undefined
+  /**
+   * The memory that one checkpoint should take at most, in bytes. When the node's estimate reaches it, a checkpoint
+   * begins and writers wait. Without it, only `checkpointBytes` limits the changes.
+   */
+  readonly checkpointMemoryBytes?: number | undefined
+  /**
+   * The total time for which synchronous reads have waited for a disk, in milliseconds. A node ends its turn when this
+   * grows, so that reads of a cold cache do not delay its heartbeats. It is called often, and must be cheap.
+   */
+  readonly diskWaitMs?: (() => number) | undefined
   /** Details of what `LogStore.spaceLeft` has measured. A store with this refuses snapshots that do not fit. */
   readonly space?: Effect.Effect<StateSpace, StorageFailed> | undefined
   /**

@@ -186,9 +186,11 @@ export class Calls {
     // store may already show the new one.
     if (
       consistency !== "linearizable" && demand.minRevision <= state.machine.revision && !demand.isPage &&
-      !state.machine.isReplacing && (stale || onLease)
+      !state.machine.isReplacing && (stale || onLease) && state.reads.allowsImmediate
     ) {
+      const { diskWork } = state.machine
       const exit = this.lookNow(() => look(consistency))
+      state.reads.waitedImmediately(state.machine.diskWork - diskWork)
       if (exit !== null) return this.endRead(0, exit, done)
     }
     this.countRead(1)

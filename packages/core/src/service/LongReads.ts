@@ -18,7 +18,7 @@ import { narrowed, pageBytes, toInterval } from "../store/keys/PageBounds.ts"
 import { RangeAt } from "../store/keys/RangeAt.ts"
 import type { Counting } from "../store/keys/RecentCounts.ts"
 import type { Look } from "./Calls.ts"
-import { listPage } from "./Pages.ts"
+import { PresentPage } from "./Pages.ts"
 import { type ReadableNode, withTime } from "./TimeLeft.ts"
 
 /** The most bytes of the values that `getMany` returns. */
@@ -150,6 +150,7 @@ export const pageLook = (
 ): Look<ListResult, Refused> => {
   const { state } = node
   const { machine } = state
+  const present = new PresentPage(node, page)
   let read: PageAt | null = null
   let result: ListResult | null = null
   let counting: Counting | null = null
@@ -162,8 +163,10 @@ export const pageLook = (
     if (refusal !== null) return Exit.fail(refusal)
     const most = machine.hasPast ? workLimit(state) : Number.POSITIVE_INFINITY
     if (result === null) {
-      if (at === null) result = listPage(node, page, consistency)
-      else {
+      if (at === null) {
+        result = present.read(consistency)
+        if (result === null) return null
+      } else {
         read ??= new PageAt(state, page, at)
         if (!read.goOn(most)) return null
         result = {

@@ -1,33 +1,83 @@
-/** Pages of the present entries, read in one turn. */
+/**
+ * Pages of the present entries. A page is read in one turn, so that it is of one revision. If that waits too long for
+ * the disk, the rest of the page is first read into the cache over several turns.
+ */
+import { Exit } from "effect"
 import type { Consistency, ListResult } from "../DistKv.ts"
 import { utf8Length } from "../domain/Bytes.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { owned } from "../requests/Answers.ts"
 import type { Page } from "../requests/Page.ts"
 import { narrowed, pageBytes } from "../store/keys/PageBounds.ts"
+import { turnWork } from "../store/keys/Work.ts"
+import type { Look } from "./Calls.ts"
 import { type ReadableNode, withTime } from "./TimeLeft.ts"
 
 /** The work of reading a row of a page, in bytes copied. */
 const rowWeight = 512
+/** The wait for the disk after which a page continues in the next turn. A garbage collection rarely takes as long. */
+const maxDiskWork = 2 * turnWork
 
-export const listPage = (node: ReadableNode, page: Page, consistency: Consistency): ListResult => {
-  const { machine, reads } = node.state
-  const isTimed = machine.ends.timedCount > 0
-  const entries: Array<Entry> = []
-  let bytes = 0
-  let more = false
-  const { work } = machine
-  machine.order(Number.POSITIVE_INFINITY)
-  for (const entry of machine.scan(narrowed(page))) {
-    if (entry.key === page.after) continue
-    const weight = utf8Length(entry.key) + entry.value.length
-    if (entries.length === page.limit || (entries.length > 0 && bytes + weight > pageBytes)) {
-      more = true
+/** The part of a page that is left: where it begins, and its most entries and bytes. */
+interface Rest extends Pick<Page, "after" | "limit"> {
+  readonly bytes: number
+}
+
+export class PresentPage {
+  private readonly node: ReadableNode
+  private readonly page: Page
+  /** The part that is still to be read into the cache; null unless that has begun. */
+  private uncached: Rest | null = null
+
+  constructor(node: ReadableNode, page: Page) {
+    this.node = node
+    this.page = page
+  }
+
+  /** Returns null if it must be called again in a later turn. */
+  read(consistency: Consistency): ListResult | null {
+    const { page: { after, limit }, uncached } = this
+    const whole = { after, limit, bytes: pageBytes }
+    const found = this.readPart(uncached ?? whole, consistency, maxDiskWork)
+    // The last pass never pauses, or a cache that is smaller than the page would keep it from ever ending.
+    return found === null || uncached === null ? found : this.readPart(whole, consistency, Number.POSITIVE_INFINITY)
+  }
+
+  /** Returns null, and notes what is left, once it has waited `diskWork` for the disk. */
+  private readPart(part: Rest, consistency: Consistency, diskWork: number): ListResult | null {
+    const { node, page: { scan } } = this
+    const { machine, reads } = node.state
+    const isTimed = machine.ends.timedCount > 0
+    const entries: Array<Entry> = []
+    let bytes = 0
+    let more = false
+    let uncached: Rest | null = null
+    const { work } = machine
+    const pauseAt = machine.diskWork + diskWork
+    machine.order(Number.POSITIVE_INFINITY)
+    for (const entry of machine.scan(narrowed({ after: part.after, scan }))) {
+      if (entry.key === part.after) continue
+      const weight = utf8Length(entry.key) + entry.value.length
+      if (entries.length === part.limit || (entries.length > 0 && bytes + weight > part.bytes)) {
+        more = true
+        break
+      }
+      bytes += weight
+      entries.push(owned(isTimed ? withTime(node, entry) : entry))
+      if (machine.diskWork < pauseAt || bytes > part.bytes) continue
+      uncached = { after: entry.key, limit: part.limit - entries.length, bytes: part.bytes - bytes }
       break
     }
-    bytes += weight
-    entries.push(owned(isTimed ? withTime(node, entry) : entry))
+    reads.looked(Math.max(bytes + rowWeight * entries.length, machine.work - work))
+    this.uncached = uncached
+    return uncached === null ? { entries, more, revision: machine.revision, consistency } : null
   }
-  reads.looked(Math.max(bytes + rowWeight * entries.length, machine.work - work))
-  return { entries, more, revision: machine.revision, consistency }
+}
+
+export const presentPageLook = (node: ReadableNode, page: Page): Look<ListResult, never> => {
+  const present = new PresentPage(node, page)
+  return (consistency) => {
+    const result = present.read(consistency)
+    return result === null ? null : Exit.succeed(result)
+  }
 }

@@ -15,7 +15,7 @@ import { atOf, deadlineOf, demandOf, keysOf, pageOf, type ReadDemand } from "../
 import { type Calls, type Look, unsupportedYet } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
 import { demandAt, entryLook, manyLook, pageLook } from "./LongReads.ts"
-import { listPage } from "./Pages.ts"
+import { presentPageLook } from "./Pages.ts"
 import { copyPages } from "./RangeCopies.ts"
 import { withTime } from "./TimeLeft.ts"
 
@@ -27,8 +27,9 @@ const lookUp = (
   isCopied = false
 ): Exit.Exit<ReadEntry, KeyNotFound> => {
   const { machine, reads } = node.state
-  const { revision } = machine
+  const { diskWork, revision } = machine
   const entry = machine.get(key)
+  reads.looked(machine.diskWork - diskWork)
   if (entry === undefined) return Exit.fail(answered(() => new KeyNotFound({ key, revision, consistency })))
   // Every read runs this, and naming the fields is faster than a spread.
   const { createRevision, leaseId, modRevision, version } = entry
@@ -115,7 +116,7 @@ export const makeReads = (node: RaftNode, calls: Calls): Reads => {
     const demand = demandOf(options, true)
     const at = atOf(options)
     return at === null && !page.count
-      ? calls.read(demand, timeout, (consistency) => Exit.succeed(listPage(node, page, consistency)))
+      ? Effect.suspend(() => calls.read(demand, timeout, presentPageLook(node, page)))
       : readAt(node, calls, demand, timeout, at, () => pageLook(node, page, at as Revision | null, calls.share))
   }
   return {

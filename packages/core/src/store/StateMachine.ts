@@ -38,7 +38,7 @@ import { historyBytesAt } from "./keys/HistoryLimits.ts"
 import { Overlay } from "./keys/Overlay.ts"
 import { type Candidate, candidatesOf, PastReads } from "./keys/PastReads.ts"
 import { RecentCounts } from "./keys/RecentCounts.ts"
-import { commandWork } from "./keys/Work.ts"
+import { commandWork, waitWork } from "./keys/Work.ts"
 import { StateDigest } from "./StateDigest.ts"
 import type { Leases } from "./tables/Leases.ts"
 import { RowTables } from "./tables/RowTables.ts"
@@ -72,6 +72,8 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
   readonly digest = new StateDigest()
   readonly counts = new RecentCounts()
   readonly tokenChanges: TokenChanges
+  /** The `checkpointMemory` at which a checkpoint is due; infinite if the store sets no bound. */
+  readonly checkpointMemoryBound: number
   /** Do not keep a reference: a snapshot replaces them. */
   tables: RowTables
   private readonly store: StateStore["Service"]
@@ -91,6 +93,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
   constructor(store: StateStore["Service"], meta: StateMeta | null, tokenChanges = new TokenChanges()) {
     this.tokenChanges = tokenChanges
     this.store = store
+    this.checkpointMemoryBound = store.checkpointMemoryBytes ?? Number.POSITIVE_INFINITY
     this.overlay = new Overlay(store)
     this.past = store.past === undefined ? null : new PastReads(this.overlay, store, store.past)
     this.history = new HistoryPages(this.overlay, store, this.counters)
@@ -146,6 +149,11 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
     return this.overlay.bytes + this.ends.dirtyBytes
   }
 
+  /** The estimated memory of the next checkpoint, in bytes. */
+  get checkpointMemory(): number {
+    return this.overlay.unfrozen.memoryBytes
+  }
+
   /** The number of changes that are in no checkpoint yet. */
   get changes(): number {
     return this.overlay.changes
@@ -178,7 +186,12 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
 
   /** The work of applying and reading here, in the unit of `Work.ts`. */
   get work(): number {
-    return this.overlay.work + this.ends.work
+    return this.overlay.work + this.ends.work + this.diskWork
+  }
+
+  /** The part of `work` that was spent waiting for the disk. */
+  get diskWork(): number {
+    return Math.floor(waitWork * (this.store.diskWaitMs?.() ?? 0))
   }
 
   /**
@@ -296,7 +309,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
    * doubtful keys. Null if the store cannot count.
    */
   countPart(scan: Scan, at: Revision, most: number): KeyCount | null {
-    return this.past?.countPart(scan, at, this.revision, most - this.ends.work) ?? null
+    return this.past?.countPart(scan, at, this.revision, most - this.ends.work - this.diskWork) ?? null
   }
 
   /** True if the last checkpoint includes this revision, which must have been applied. */
@@ -314,7 +327,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
 
   /** Sorts the changes for the next scan, until `work` has reached `most`. Returns true if all are sorted. */
   order(most: number): boolean {
-    return this.overlay.order(most - this.ends.work)
+    return this.overlay.order(most - this.ends.work - this.diskWork)
   }
 
   /** Freezes the changes since the last call for a checkpoint. Reads still see them. */

@@ -2,6 +2,7 @@
 import { isToBeReplaced, StorageFailed } from "@distkv/core"
 import { describeThrown, untrustedData } from "@distkv/core/internal"
 import { Effect } from "effect"
+import { timeRead } from "./DiskWaits.ts"
 
 /** The message of a thrown value. */
 export const describeCause = (cause: unknown): string => describeThrown(cause)
@@ -24,10 +25,10 @@ export const newerFormat = (what: string, found: number, known: number): Storage
       `${what} has format ${found}, but this version of distkv reads formats up to ${known}: use the newer version`
   })
 
-/** Runs a read of LMDB and turns its errors into `StorageFailed`. */
+/** Runs a read of LMDB, counts its wait for the disk, and turns its errors into `StorageFailed`. */
 export const reading = <A>(doing: string, read: () => A): A => {
   try {
-    return read()
+    return timeRead(read)
   } catch (cause) {
     throw storageFailed(doing, cause)
   }

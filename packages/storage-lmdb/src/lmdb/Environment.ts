@@ -6,7 +6,7 @@
  */
 import type { StorageFailed } from "@distkv/core"
 import { maxTimerMs, untrustedData } from "@distkv/core/internal"
-import { fileSystem, hideFromChildren, type ThreadFile } from "@distkv/files/internal"
+import { fileSystem, findMappedFile, hideFromChildren, type ThreadFile } from "@distkv/files/internal"
 import type { Scope } from "effect"
 import { Effect } from "effect"
 import type { Database, Transaction } from "lmdb"
@@ -21,6 +21,7 @@ import { estimatePages } from "./commits/PageEstimate.ts"
 import { LastingView } from "./LastingView.ts"
 import { prepareLmdbFile } from "./LmdbHeader.ts"
 import { openRoot, openTable, type Root } from "./Opening.ts"
+import { ReadAhead } from "./ReadAhead.ts"
 
 /** Methods that are missing in LMDB's types. */
 interface FastReads {
@@ -119,6 +120,8 @@ export interface EnvironmentOptions {
   /** Called if a failed commit may still be in progress when the environment is closed. */
   readonly abandoned: () => void
   readonly warn?: ((message: string) => void) | undefined
+  /** The memory of the container. Without it, the kernel reads ahead however large the file is. */
+  readonly memoryBytes?: number | undefined
 }
 
 export class Environment {
@@ -127,6 +130,7 @@ export class Environment {
   readonly view: LastingView = new LastingView(() =>
     reading(`the ${this.options.name} cannot be read`, () => this.snapshot())
   )
+  readonly readAhead: ReadAhead
   private readonly root: Root
   private readonly names = new Map<Rows, string>()
   private readonly tables = new Map<string, Rows>()
@@ -147,6 +151,12 @@ export class Environment {
     this.root = root
     this.options = options
     this.durableBytes = statSync(options.path).size
+    this.readAhead = new ReadAhead({
+      memoryBytes: process.platform === "linux" ? options.memoryBytes ?? Infinity : Infinity,
+      findMap: () => findMappedFile(options.path),
+      warn: (message) => options.warn?.(message)
+    })
+    this.readAhead.resize(this.durableBytes)
     hideFromChildren(options.path)
     this.snapshot().done()
     this.unlockReaderTable = lockReaderTable(options.path)
@@ -206,12 +216,14 @@ export class Environment {
     })
     await watched(name, committed, findTimeoutMs(commitTimeoutMs, batch), failStop)
     this.view.resume()
+    this.readAhead.resize(this.durableBytes)
     ended?.()
   }
 
   async close(): Promise<void> {
     const { abandoned, failStop } = this.options
     this.isClosed = true
+    this.readAhead.close()
     this.view.suspend()
     const closed = this.closeFiles()
     if (failStop.failure === null) {

@@ -183,7 +183,7 @@ export class HistoryBlock {
   /** A value in `large` that an event of this block refers to. Throws `StorageFailed` if it is missing or damaged. */
   large(keyBytes: Buffer, revision: Revision, length: number, checksum: number, findValue: FindValue): Uint8Array {
     return copyValueUnsafe(
-      findValue(Buffer.from(keyBytes), revision),
+      findValue(Buffer.from(keyBytes), revision, length),
       length,
       checksum,
       (why) => damagedEvent(revision, keyBytes, why)

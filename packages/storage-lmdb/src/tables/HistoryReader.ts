@@ -34,7 +34,7 @@ export class HistoryReader {
   constructor(tables: StateTables, view: () => ViewOptions) {
     this.tables = tables
     this.view = view
-    this.findValue = (keyBytes, revision) => tables.finder(view())(keyBytes, revision)
+    this.findValue = (keyBytes, revision, length) => tables.finder(view())(keyBytes, revision, length)
   }
 
   /** The first event with at least this revision. */
@@ -146,7 +146,7 @@ export class HistoryReader {
   }
 
   private load(key: Buffer): HistoryBlock {
-    return new HistoryBlock(key, this.tables.history.getBinary(key, this.view()) ?? Buffer.alloc(0))
+    return new HistoryBlock(key, this.tables.readBlock(key, this.view()))
   }
 
   private findIn(key: Buffer | undefined, revision: Revision, keyBytes: Buffer): Place | null {

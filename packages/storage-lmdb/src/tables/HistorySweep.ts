@@ -114,7 +114,7 @@ export class HistorySweep {
   }
 
   private read(key: Buffer): HistoryBlock {
-    return new HistoryBlock(key, reading(doing, () => this.tables.history.getBinary(key)) ?? Buffer.alloc(0))
+    return new HistoryBlock(key, reading(doing, () => this.tables.readBlock(key)))
   }
 }
 

@@ -40,7 +40,7 @@ export const partsOfLargeKey = (key: Buffer): readonly [revision: Revision, keyB
 /**
  * Finds the row of a large value. The revision is null for a value in `values`, which is stored under its key alone.
  */
-export type FindValue = (keyBytes: Buffer, revision: Revision | null) => Buffer | undefined
+export type FindValue = (keyBytes: Buffer, revision: Revision | null, length: number) => Buffer | undefined
 
 /**
  * Returns a copy of a value after checking its length and checksum. `damaged` turns the reason of a failure into the

@@ -30,7 +30,7 @@ export class PastRows {
   constructor(tables: StateTables, view: () => ViewOptions) {
     this.tables = tables
     this.view = view
-    this.findValue = (keyBytes, revision) => tables.finder(view())(keyBytes, revision)
+    this.findValue = (keyBytes, revision, length) => tables.finder(view())(keyBytes, revision, length)
     this.history = new HistoryReader(tables, view)
   }
 

@@ -104,8 +104,8 @@ export class StateReads {
     })
   }
 
-  private readonly findValue: FindValue = (keyBytes, revision) =>
-    this.state.tables.finder(this.state.view)(keyBytes, revision)
+  private readonly findValue: FindValue = (keyBytes, revision, length) =>
+    this.state.tables.finder(this.state.view)(keyBytes, revision, length)
 
   private checkPresent(): void {
     if (this.state.discardedFor !== null) throw new StorageFailed({ message: `${doing}: ${wasDiscarded}` })

@@ -153,7 +153,7 @@ const largeValueUnsafe = (
   revision: Revision | null
 ): Uint8Array => {
   const [length, checksum] = [row.readUInt32LE(valueAt), row.readUInt32LE(valueAt + 4)]
-  return copyValueUnsafe(findValue(keyBytes, revision), length, checksum, (why) => damaged(key, why))
+  return copyValueUnsafe(findValue(keyBytes, revision, length), length, checksum, (why) => damaged(key, why))
 }
 
 const damaged = (key: Key | Buffer, why: string) =>

@@ -6,6 +6,7 @@ import type { HistoryEvent, Key } from "@distkv/core"
 import type { Transaction } from "lmdb"
 import { reading } from "../io/Failure.ts"
 import type { Batch, Environment, Rows } from "../lmdb/Environment.ts"
+import { payingBytes, type ReadAhead } from "../lmdb/ReadAhead.ts"
 import { type FindValue, largeKey } from "./LargeValues.ts"
 
 export type Generation = 0 | 1
@@ -14,6 +15,7 @@ export const otherGeneration = (generation: Generation): Generation => generatio
 
 export class StateTables {
   readonly generation: Generation
+  readonly readAhead: ReadAhead
   readonly kv: Rows
   readonly large: Rows
   readonly history: Rows
@@ -33,6 +35,7 @@ export class StateTables {
     const suffix = generation === 0 ? "" : `.${generation}`
     const open = (name: string) => reading("the state cannot be read", () => environment.rows(name + suffix))
     this.generation = generation
+    this.readAhead = environment.readAhead
     this.kv = open("kv")
     this.large = open("large")
     this.values = open("values")
@@ -54,10 +57,16 @@ export class StateTables {
 
   /** Returns a function that finds large values, optionally in a view. */
   finder(view?: { readonly transaction: Transaction }): FindValue {
-    return (keyBytes, revision) =>
-      revision === null
-        ? this.values.getBinaryFast(keyBytes, view)
-        : this.large.getBinaryFast(largeKey(revision, keyBytes), view)
+    return (keyBytes, revision, length) =>
+      this.readAhead.readValue(length, () =>
+        revision === null
+          ? this.values.getBinaryFast(keyBytes, view)
+          : this.large.getBinaryFast(largeKey(revision, keyBytes), view))
+  }
+
+  /** A copy of a block of the history; empty if it is missing. Its neighbours are usually read next. */
+  readBlock(key: Buffer, view?: { readonly transaction: Transaction }): Buffer {
+    return this.readAhead.readValue(payingBytes, () => this.history.getBinary(key, view)) ?? Buffer.alloc(0)
   }
 
   /** Writes an entry's row. */

@@ -334,7 +334,7 @@ export class LeaseKeeper {
     const { diskSpeed, machine, parts } = this.node
     // On a slow disk, a checkpoint that is full and has ended keys already takes no more, unless calls wait for them.
     const isFull = diskSpeed.isCheckpointFull && machine.applied - machine.unfrozen.entries < this.expiryIndex
-    if (isFull && !this.holdsCalls) return false
+    if ((isFull || this.log.memory.holdsExpiry) && !this.holdsCalls) return false
     return machine.applied >= this.expiryIndex && machine.ends.netRemovedBytes <= parts.maxDirtyBytes / 4
   }
 

@@ -20,6 +20,7 @@ import { FullDiskAllowance } from "../space/FullDiskAllowance.ts"
 import { EmptyClaims } from "../writes/EmptyClaims.ts"
 import { IntakeBudget } from "../writes/IntakeBudget.ts"
 import { LargeCopies } from "../writes/LargeCopies.ts"
+import { MemoryPacing } from "../writes/MemoryPacing.ts"
 import type { PendingWrite } from "../writes/PendingWrite.ts"
 import type { WriteTraces } from "../writes/WriteTraces.ts"
 import { HistoryCutter } from "./HistoryCutter.ts"
@@ -36,6 +37,7 @@ export class LeaderLog {
   uncommittedBytes = 0
   readonly history: HistoryCutter
   readonly intake: IntakeBudget
+  readonly memory: MemoryPacing
   readonly notes: NoteWriter
   private readonly node: NodeState
   private readonly traces: WriteTraces
@@ -55,6 +57,7 @@ export class LeaderLog {
     this.traces = traces
     this.copies = new LargeCopies(node)
     this.intake = new IntakeBudget(node)
+    this.memory = new MemoryPacing(node)
     this.emptyClaims = new EmptyClaims(node, this.intake)
     this.history = new HistoryCutter(node, this, space)
     this.firstIndex = this.add({ _tag: "NoOp" })
@@ -164,6 +167,7 @@ export class LeaderLog {
     const { log, term } = this.node
     const entry = stamp(record, term, (log.last + 1) as LogIndex)
     this.node.append(entry)
+    this.memory.logged(entry)
     this.copies.note(entry)
     this.emptyClaims.note(entry)
     this.fresh.push(entry)

@@ -7,6 +7,7 @@
 import type { ReadError } from "../../DistKvError.ts"
 import { DeadlineExceeded, NoLeader } from "../../DistKvError.ts"
 import type { LogIndex, Revision } from "../../domain/Position.ts"
+import { waitWork } from "../../store/keys/Work.ts"
 import { Deadlines } from "../roles/Deadlines.ts"
 import { Thresholds } from "../roles/Thresholds.ts"
 import { moveToBack } from "./TakingTurns.ts"
@@ -18,6 +19,8 @@ import { moveToBack } from "./TakingTurns.ts"
 const lookedMost = 4 * 1024 * 1024
 /** The cost of answering a read of any size, in bytes. */
 const answerWeight = 4096
+/** Reads that skip the queue may wait so long for the disk between two turns. Later ones join the queue. */
+const maxImmediateWork = 50 * waitWork
 
 /** From so many unfinished reads on, they go first. Each holds a part of its answer, up to 16 MiB. */
 const unfinishedMost = 8
@@ -65,6 +68,8 @@ export class PendingReads {
   private weight = 0
   /** Bytes that they have read since `release` last asked for a pause. */
   private unpaused = 0
+  /** How long reads that skipped the queue have waited for the disk since the last turn, in the unit of `Work.ts`. */
+  private immediateWork = 0
   count = 0
   /** True if a local read waits for a revision. A request to the leader brings the entries that it has deferred. */
   lacksRevision = false
@@ -216,6 +221,16 @@ export class PendingReads {
     this.weight += weight
   }
 
+  /** False if a stale read must wait for its turn too, because a burst of them is holding up the node. */
+  get allowsImmediate(): boolean {
+    return this.immediateWork < maxImmediateWork
+  }
+
+  /** A read that skipped the queue has waited so long for the disk. */
+  waitedImmediately(diskWork: number): void {
+    this.immediateWork += diskWork
+  }
+
   /**
    * Tells callers that their reads are settled. A caller that may be served reads the state at once, if `mayLook`.
    * Reads beyond `lookedMost` wait for another turn. Returns true if there are any, or if sockets and timers are due:
@@ -224,7 +239,9 @@ export class PendingReads {
   release(mayLook: boolean): boolean {
     this.tellFailed()
     const { ready } = this
-    if (!mayLook || ready.length === 0) return false
+    this.unpaused += this.immediateWork
+    this.immediateWork = 0
+    if (!mayLook || ready.length === 0) return this.takePause()
     this.weight = 0
     let next = 0
     while (next < ready.length && this.weight < lookedMost) {
@@ -240,7 +257,12 @@ export class PendingReads {
       this.unpaused += this.weight
     }
     this.tellFailed()
-    if (this.ready.length === 0 && this.unpaused < lookedMost) return false
+    return this.takePause(this.ready.length > 0)
+  }
+
+  /** True if sockets and timers are due before the next turn. */
+  private takePause(hasMore = false): boolean {
+    if (!hasMore && this.unpaused < lookedMost) return false
     this.unpaused = 0
     return true
   }

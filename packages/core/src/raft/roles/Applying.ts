@@ -37,7 +37,7 @@ export class Applying {
   /**
    * Applies as much as one turn allows. If the state's disk is slower than the cluster's writes, applying pauses until
    * the next checkpoint, since the changes would fill the memory; the entries are read back from the log later. A
-   * leader refuses writes long before that. It also pauses if a larger checkpoint might not fit on the disk.
+   * leader holds writes back before that. It also pauses if a larger checkpoint might not fit on the disk.
    */
   run(): void {
     const { log, machine, parts } = this.node
@@ -45,7 +45,8 @@ export class Applying {
     machine.history.noteKept()
     const most = machine.work + parts.turnWork
     while (machine.applied < this.node.commit) {
-      if (machine.dirtyBytes > 2 * parts.maxDirtyBytes || this.node.space.holdsChanges) {
+      const lacksMemory = machine.checkpointMemory >= 2 * machine.checkpointMemoryBound
+      if (machine.dirtyBytes > 2 * parts.maxDirtyBytes || lacksMemory || this.node.space.holdsChanges) {
         return log.evict(Math.min(this.node.commit, this.node.durable.index) as LogIndex, parts.limits.logWindowBytes)
       }
       if (machine.work >= most) return this.node.turn.goOn()
@@ -79,6 +80,7 @@ export class Applying {
     const outcome = machine.apply(entry)
     if (parts.observer !== null) parts.observer.applied(view, entry, outcome)
     writes.applied(entry, outcome)
+    this.node.leadership?.memory.applied(entry)
     this.counts.add(entry, outcome)
   }
 }

@@ -8,7 +8,6 @@ import type { ClusterReport } from "../../domain/MemberReport.ts"
 import { findMember, type Membership } from "../../domain/Membership.ts"
 import type { Envelope } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
-import { needsClock } from "../../store/Commands.ts"
 import { CatchingUp } from "../catchup/CatchingUp.ts"
 import { DiskPacing } from "../disks/DiskPacing.ts"
 import { LeaseKeeper } from "../leases/LeaseKeeper.ts"
@@ -26,7 +25,7 @@ import { BeatPace } from "../timing/BeatPace.ts"
 import { peerRequest, takeAnswer } from "../writes/ForwardedRequests.ts"
 import { admitForwarded, refuseShed } from "../writes/Forwarding.ts"
 import { answerInquiry } from "../writes/LateAnswers.ts"
-import type { PendingWrite } from "../writes/PendingWrite.ts"
+import { Proposals } from "../writes/Proposals.ts"
 import type { WriteTraces } from "../writes/WriteTraces.ts"
 import { administer } from "./administer.ts"
 import { takeBackgroundEvent } from "./BackgroundEvents.ts"
@@ -46,7 +45,9 @@ export type ReadForPeer = (id: NodeId, from: LogIndex) => void
 export class Leader implements Leadership, RoleBehaviour {
   readonly departures: Departures
   readonly disks: DiskPacing
+  readonly memory: Leadership["memory"]
   private readonly node: NodeState
+  private readonly proposals: Proposals
   private readonly log: LeaderLog
   private readonly replication: Replication
   private readonly changes: MembershipChanges
@@ -78,11 +79,14 @@ export class Leader implements Leadership, RoleBehaviour {
     this.digestCheck = new StateDigestCheck(node)
     this.reporting = new Reporting(node, this.replication, this.changes.promotion)
     node.leadership = this
-    this.space = new ClusterSpace(node, this.replication, () => this.takeParked())
+    this.space = new ClusterSpace(node, this.replication, () => this.proposals.takeParked())
     this.log = new LeaderLog(node, traces, this.space)
     this.replication.beginRound()
     this.reads = new LeaderReads(node, this.replication)
     this.leases = new LeaseKeeper(node, storeClock, this.log, this.replication)
+    const { catchingUp, health, leases, log, replication } = this
+    this.memory = log.memory
+    this.proposals = new Proposals(node, { catchingUp, health, leases, log, replication }, () => this.holdsWrites)
     this.takeWaiting()
   }
 
@@ -100,7 +104,7 @@ export class Leader implements Leadership, RoleBehaviour {
         return this.beat(message.skippedMs ?? 0)
       case "Propose":
         node.writes.admit(message.write)
-        return this.propose(message.write)
+        return this.proposals.propose(message.write)
       case "Read":
         return this.reads.take(message.read)
       case "Administer":
@@ -111,7 +115,7 @@ export class Leader implements Leadership, RoleBehaviour {
           : this.replication.entriesRead(message.to, message.entries)
       case "SweepDue":
         sweep(node)
-        if (this.transfer.sweep()) this.takeParked()
+        if (this.transfer.sweep()) this.proposals.takeParked()
         this.leases.sweep()
         return this.reads.prune()
       case "Close":
@@ -174,7 +178,10 @@ export class Leader implements Leadership, RoleBehaviour {
     // The local disk writes new entries while they travel to the followers.
     node.dispatch()
     // Other nodes wait for the messages, so applying comes after they were sent.
+    const waitsForMemory = node.writes.parkedCount > 0 && log.memory.holdsWrites
     node.apply()
+    // Entries often need less memory than was set aside for them, and no further message may come.
+    if (waitsForMemory && !log.memory.holdsWrites) node.turn.goOn()
     leases.beginSoon()
     // Callers may read the state at once, so they are answered when it is consistent.
     node.answerCallers()
@@ -236,7 +243,7 @@ export class Leader implements Leadership, RoleBehaviour {
         if (message.term === node.term) this.digestCheck.receive(from, message)
         return
       case "ForwardRequest":
-        return this.takeForwarded(admitForwarded(node, this.traces, from, message))
+        return this.proposals.takeForwarded(admitForwarded(node, this.traces, from, message))
       case "ForwardInquiry":
         return answerInquiry(node, from, message)
       case "ReadIndexRequest":
@@ -256,29 +263,6 @@ export class Leader implements Leadership, RoleBehaviour {
     }
   }
 
-  private takeForwarded(write: PendingWrite | null): void {
-    if (write === null) return
-    const { limits: { pendingBytes, pendingWrites } } = this.node.parts
-    const { bytes, count } = this.node.writes
-    if (count > 2 * pendingWrites || bytes > 2 * pendingBytes) this.log.refuse(write)
-    else this.propose(write)
-  }
-
-  private propose(write: PendingWrite): void {
-    const { node } = this
-    // The next sweep fails it, and nothing was written.
-    if (write.deadline <= node.now) return
-    // A write that would be refused waits for a successor with space, which need not wait for the next heartbeat.
-    if (node.diskSpace.isFull) this.health.offer()
-    // No write passes a parked one, which may have the same key.
-    const waits = this.holdsWrites || node.writes.parkedCount > 0
-    if (waits || (needsClock(write.record) && !this.leases.tellTime(write.record))) return node.writes.park(write)
-    const answeredAt = this.log.answerEmptyClaim(write)
-    if (answeredAt === null && !this.log.take(write)) return
-    if (answeredAt === null) this.catchingUp.spend(write.record.length)
-    if (write.origin !== null) this.replication.awaited(write.origin.from, answeredAt ?? write.index)
-  }
-
   private configure(membership: Membership): LogIndex {
     const index = this.log.add({ _tag: "Configure", membership })
     this.log.observe()
@@ -290,17 +274,14 @@ export class Leader implements Leadership, RoleBehaviour {
     if (this.node.changes.waitingCount > 0) {
       for (const request of this.node.changes.takeWaiting()) this.administer(request)
     }
-    if (this.node.writes.parkedCount > 0) this.takeParked()
-  }
-
-  private takeParked(): void {
-    if (this.holdsWrites) return
-    for (const write of this.node.writes.takeParked()) if (write.phase === "Parked") this.propose(write)
+    if (this.node.writes.parkedCount > 0) this.proposals.takeParked()
   }
 
   private administer(request: Administer | null): void {
     const { changes, leases, node, reporting, transfer } = this
-    if (request !== null && administer(node.id, request, { changes, leases, reporting, transfer })) this.takeParked()
+    if (request !== null && administer(node.id, request, { changes, leases, reporting, transfer })) {
+      this.proposals.takeParked()
+    }
   }
 
   /** True if new writes must wait: for a successor, a follower, disks or a turn, or because this node is leaving. */
@@ -325,9 +306,10 @@ export class Leader implements Leadership, RoleBehaviour {
     this.beatPace.beat()
     this.leases.beat()
     this.changes.tick(this.mayChange)
-    if (this.transfer.tick()) this.takeParked()
+    if (this.transfer.tick()) this.proposals.takeParked()
     this.disks.beat()
-    this.catchingUp.beat(() => this.takeParked())
+    this.log.memory.refuseLate()
+    this.catchingUp.beat(() => this.proposals.takeParked())
     this.space.update()
     this.health.offer()
     if (node.replica?.isLeaving === true) this.handOverBeforeClosing()

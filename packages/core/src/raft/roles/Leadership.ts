@@ -1,5 +1,6 @@
 /** The part of a node that exists only while it leads, as seen by the rest of the node. */
 import type { NodeId } from "../../domain/Identity.ts"
+import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { ClusterReport } from "../../domain/MemberReport.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { FollowerView, Slowdown } from "./Observer.ts"
@@ -30,6 +31,8 @@ export interface Witness {
 export interface Leadership {
   /** See `DiskPacing`. */
   readonly disks: { readonly slowedSince: number | null }
+  /** See `MemoryPacing`. */
+  readonly memory: { readonly applied: (entry: LogEntry) => void }
   readonly departures: DepartureView
   readonly progress: ReadonlyMap<NodeId, FollowerView>
   /** No other node can lead before this time (milliseconds, monotonic); negative infinity if that is not known. */

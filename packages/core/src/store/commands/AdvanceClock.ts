@@ -9,7 +9,7 @@ import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import type { Term } from "../../domain/Position.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { type Definition, internal } from "./Definition.ts"
-import { ExpirySearch } from "./ExpirySearch.ts"
+import { KeyPrefetch } from "./KeyPrefetch.ts"
 import { deleteKeys } from "./KeyValue.ts"
 
 export const advanceClock: Definition<CommandOf<"AdvanceClock">> = {
@@ -30,7 +30,7 @@ export const advanceClock: Definition<CommandOf<"AdvanceClock">> = {
   },
 
   prepare: ({ most, ms }, source) =>
-    new ExpirySearch(source, source.ends.readDue(ms, most), () => source.ends.due(ms, most)),
+    new KeyPrefetch(source, source.ends.readDue(ms, most), () => source.ends.due(ms, most)),
 
   apply: (view, counters, { most, ms, term }, { ends, leases }) => {
     leases.advance({ term, ms })

@@ -5,7 +5,7 @@ import type { LeaseId } from "../../domain/Lease.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { type Definition, ordinary } from "./Definition.ts"
-import { ExpirySearch } from "./ExpirySearch.ts"
+import { KeyPrefetch } from "./KeyPrefetch.ts"
 import { deleteKeys, nothing } from "./KeyValue.ts"
 
 const hasExpired = 1
@@ -26,7 +26,7 @@ export const endLease: Definition<CommandOf<"EndLease">> = {
   },
 
   prepare: ({ lease }, source) =>
-    new ExpirySearch(source, source.ends.readLease(lease), () => source.ends.keysOf(lease)),
+    new KeyPrefetch(source, source.ends.readLease(lease), () => source.ends.keysOf(lease)),
 
   apply: (view, counters, { expired, lease }, { ends, leases }) => {
     if (leases.find(lease) === undefined) return nothing({ _tag: "LeaseNotFound", revision: counters.revision })

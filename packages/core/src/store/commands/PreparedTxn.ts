@@ -5,19 +5,29 @@ import type { FinishedTxn, Running, TxnMode } from "./TxnRun.ts"
 
 export class PreparedTxn implements Prepared {
   private readonly run: Running
+  private readonly source: PreparedSource
   private finished: FinishedTxn | null = null
+  /** The number of changes whose expiry was read. */
+  private prefetched = 0
 
   constructor(source: PreparedSource, begin: (mode: TxnMode) => Running) {
     const { compactRevision: readableFrom, revision } = source.counters
+    this.source = source
     this.run = begin({ at: revision, revision, readableFrom, tables: source })
   }
 
   get isDone(): boolean {
-    return this.finished !== null
+    return this.prefetched === this.finished?.changes.length
   }
 
   goOn(most: number): void {
     this.finished ??= this.run.goOn(most)
+    if (this.finished === null) return
+    const { finished: { changes }, source } = this
+    if (source.ends.isEmpty) this.prefetched = changes.length
+    while (this.prefetched < changes.length && source.work < most) {
+      source.ends.prefetch(changes[this.prefetched++]!.before)
+    }
   }
 
   shown({ eventAt, get, metadata, scan }: KeyValueView): KeyValueView {

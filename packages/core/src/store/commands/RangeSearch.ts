@@ -38,6 +38,7 @@ export class RangeSearch implements Prepared {
     for (const entry of source.scan(this.scan)) {
       found.push(entry)
       if (found.length > this.limit) break
+      source.ends.prefetch(entry)
       if (source.work < most) continue
       // The lowest key after that of the entry.
       this.scan = { ...this.scan, from: `${entry.key}\0` }

@@ -11,6 +11,7 @@ import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { detached } from "../tables/Attachment.ts"
 import { type Definition, ordinary } from "./Definition.ts"
+import { KeyPrefetch } from "./KeyPrefetch.ts"
 import { nextRevision, nothing, putEvent } from "./KeyValue.ts"
 import { keyBytes, readKey } from "./Texts.ts"
 
@@ -57,6 +58,8 @@ export const txn: Definition<CommandOf<"Txn">> = {
     if (keys.size !== puts.length) reader.reject("a key twice")
     return { _tag: "Txn", puts }
   },
+
+  prepare: ({ puts }, source) => new KeyPrefetch(source, [].values(), () => puts.map(({ key }) => key)),
 
   apply: (view, counters, { puts }) => {
     if (puts.length === 0) return nothing({ _tag: "Done", revision: counters.revision })

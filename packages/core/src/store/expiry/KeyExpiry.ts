@@ -11,7 +11,7 @@
  * - no result but `nextEnd` depends on which keys are in memory, or on whether the store has the frozen changes yet.
  */
 import { untrustedData } from "../../DistKvError.ts"
-import { compareKeys, type Key } from "../../domain/Entry.ts"
+import { compareKeys, type EntryMetadata, type Key } from "../../domain/Entry.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import type { Revision } from "../../domain/Position.ts"
 import type { SessionRow } from "../../domain/SessionRow.ts"
@@ -128,6 +128,13 @@ export class KeyExpiry implements RowTable {
         yield
       }
     }
+  }
+
+  /** Reads the expiry of a present key into the cache, because a command is about to change that key. */
+  prefetch(present: EntryMetadata | null | undefined): void {
+    if (present == null || this.isEmpty || this.held.find(present.key) !== undefined) return
+    const expiring = this.findUnread(present.key, present.modRevision, present.leaseId)
+    if (expiring !== undefined) this.held.add(toHeld(expiring))
   }
 
   /** Notes the change of a key. */

@@ -13,6 +13,7 @@ import type { LeaseId } from "../../domain/Lease.ts"
 import type { Revision } from "../../domain/Position.ts"
 import type { Checkpoint, HistoryEvent, Scan, StateStore, StoredMetadata } from "../../ports/StateStore.ts"
 import { CacheAdmission } from "./CacheAdmission.ts"
+import { estimateChangeMemory } from "./CheckpointMemory.ts"
 import { EventList } from "./EventList.ts"
 import { Gaps } from "./Gaps.ts"
 import { ChangesInOrder, KeyOrder } from "./KeyOrder.ts"
@@ -38,6 +39,9 @@ class Layer {
   /** The number of keys that it changes, by `countKey`. */
   keys = 0
   bytes = 0
+  /** The memory that its checkpoint will take (`CheckpointMemory.ts`). */
+  memoryBytes = 0
+  hasDeletions = false
 
   constructor(number: number) {
     this.number = number
@@ -118,7 +122,7 @@ export class Overlay {
   }
 
   /** The keys and bytes of the changes since the last `freeze`. */
-  get unfrozen(): { readonly keys: number; readonly bytes: number } {
+  get unfrozen(): Readonly<Pick<Layer, "keys" | "bytes" | "memoryBytes">> {
     return this.active
   }
 
@@ -159,6 +163,7 @@ export class Overlay {
     this.work += rowWork
     const known = this.last !== null && this.last.key === key ? this.last : this.rows.get(key)
     const row = known ?? this.place(key)
+    active.memoryBytes += estimateChangeMemory(event, row.layer !== active.number)
     if (row.layer === active.number) active.events.supersede(row.event)
     else {
       row.isNew = known !== undefined && !row.isPresent && row.layer <= this.saved
@@ -174,6 +179,7 @@ export class Overlay {
     if (entry !== null && !row.isPresent) this.gaps.fill(key)
     if (entry === null) {
       if (row.isNew) active.events.markTransient(row.event)
+      active.hasDeletions = true
       row.isPresent = false
       row.modRevision = event.revision
     } else row.become(entry, entry.value.length)
@@ -275,7 +281,8 @@ export class Overlay {
   thaw(): void {
     if (this.frozen !== null) this.saved = this.frozen.number
     this.frozen = null
-    this.gaps.clear()
+    // Scans would have to pass the newer deletions again.
+    if (!this.active.hasDeletions) this.gaps.clear()
   }
 
   /** The content of the store was replaced. */

@@ -10,7 +10,7 @@ import type { Revision } from "../../domain/Position.ts"
 import type { DeletedKey, HistoryEvent, KeyCount, PastStore, Scan, StateStore } from "../../ports/StateStore.ts"
 import { historyBytesAt } from "./HistoryLimits.ts"
 import type { Overlay } from "./Overlay.ts"
-import { eventWork, keyWork, rowWork } from "./Work.ts"
+import { eventWork, keyWork, rowWork, waitWork } from "./Work.ts"
 
 /** The most events of a key that one call follows. */
 const stepsMost = 64
@@ -89,7 +89,8 @@ export class PastReads {
     const others = takeFirst(merged(unknown(changed), deletions(deleted), false), Math.ceil(work / (4 * rowWork)))
     const weight = isStoreLater ? rowWork : keyWork
     const keys = Math.ceil(work / weight)
-    const part = past.countUnsafe({ ...scan, to: others.next ?? scan.to }, keys, isStoreLater ? at : null)
+    const range = { ...scan, to: others.next ?? scan.to }
+    const part = past.countUnsafe(range, keys, isStoreLater ? at : null, work / waitWork)
     overlay.work += rowWork * (1 + others.taken.length) + weight * (part.next === null ? part.count : keys)
     const doubtful = new Set(part.doubtful)
     let { count } = part

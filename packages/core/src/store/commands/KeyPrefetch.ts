@@ -1,12 +1,12 @@
 /**
- * Reads the keys that end with a lease or a time, and their metadata, over several turns, before they are all deleted
- * in one. No command is applied in between. The caches have room for them, so the deletion finds them there.
+ * Reads the metadata and the expiry of keys over several turns, before a command changes them all in one. No command is
+ * applied in between. The caches have room for them, so the command need not wait for the disk.
  */
 import type { Key } from "../../domain/Entry.ts"
 import type { KeyValueView } from "./KeyValue.ts"
 import type { Prepared, PreparedSource } from "./Prepared.ts"
 
-export class ExpirySearch implements Prepared {
+export class KeyPrefetch implements Prepared {
   private readonly source: PreparedSource
   private readonly reading: Iterator<void>
   private readonly listKeys: () => ReadonlyArray<Key>
@@ -33,7 +33,7 @@ export class ExpirySearch implements Prepared {
   /** Continues until the source's `work` has reached `most`, or all keys were read. */
   goOn(most: number): void {
     while (!this.isDone && this.source.work < most) {
-      if (this.keys !== null) this.source.metadata(this.keys[this.next++]!)
+      if (this.keys !== null) this.source.ends.prefetch(this.source.metadata(this.keys[this.next++]!))
       else if (this.reading.next().done === true) this.keys = this.listKeys()
     }
   }

@@ -1,0 +1,85 @@
+/**
+ * Makes writes wait before they enter the leader's log while the next checkpoint has reached its bound of memory
+ * (`store/keys/CheckpointMemory.ts`), and refuses those that run out of time. Applying pauses only at twice that bound,
+ * which leaves room for expiry, and for small writes that overtake an import.
+ *
+ * Invariant: below the bound, a write of any size is taken. So the first one in line fits once a checkpoint has begun.
+ */
+import { Overloaded } from "../../DistKvError.ts"
+import type { LogEntry } from "../../domain/LogEntry.ts"
+import type { LogIndex } from "../../domain/Position.ts"
+import { estimateRecordMemory } from "../../store/keys/CheckpointMemory.ts"
+import type { NodeState } from "../roles/NodeState.ts"
+import { Overtaking } from "./Overtaking.ts"
+import type { PendingWrite } from "./PendingWrite.ts"
+
+/** The share of the bound that small writes may add to a full checkpoint, and the same for expiry. */
+const reserveShare = 1 / 4
+/** A waiting write is refused when it has only this long left. In the log, its outcome would become unknown. */
+const marginMs = 1000
+const retryAfterMs = 500
+const MiB = 1024 * 1024
+
+export class MemoryPacing {
+  private readonly node: Pick<NodeState, "id" | "log" | "machine" | "now" | "space" | "writes">
+  private readonly firstIndex: LogIndex
+  private readonly overtaking = new Overtaking()
+  /** The estimated memory of this leader's entries that are not applied yet. */
+  private loggedBytes = 0
+  /** The last index of the checkpoint before the one whose reserve is being used. */
+  private reserveIndex = -1
+  /** Since when every heartbeat has found writes waiting; null if the last one found none. */
+  private heldSince: number | null = null
+
+  /** Make it before the leader's first entry. */
+  constructor(node: MemoryPacing["node"]) {
+    this.node = node
+    this.firstIndex = (node.log.last + 1) as LogIndex
+  }
+
+  logged({ record }: LogEntry): void {
+    this.loggedBytes += estimateRecordMemory(record)
+  }
+
+  applied({ index, record }: LogEntry): void {
+    if (index >= this.firstIndex) this.loggedBytes -= estimateRecordMemory(record)
+  }
+
+  get holdsWrites(): boolean {
+    const { machine, space } = this.node
+    const share = (machine.checkpointMemory + this.loggedBytes) / machine.checkpointMemoryBound
+    // On a full disk, no checkpoint would end the wait, and the write gets its own refusal.
+    if (share < 1 / 2 || !space.fitsCheckpoint) return false
+    // While keys are overdue, writers get only half, so that they cannot outrun the expiry.
+    return share >= 1 || machine.ends.nextEnd <= machine.leases.clock.ms
+  }
+
+  /** True if no more keys should expire until the next checkpoint has begun. */
+  get holdsExpiry(): boolean {
+    const { machine } = this.node
+    return machine.checkpointMemory >= (1 + reserveShare) * machine.checkpointMemoryBound
+  }
+
+  /** True if a new write may enter the log although `holdsWrites` is true. */
+  letsOvertake(write: PendingWrite): boolean {
+    const { machine, writes } = this.node
+    const frozenIndex = machine.applied - machine.unfrozen.entries
+    if (frozenIndex !== this.reserveIndex) this.overtaking.reserveBytes = reserveShare * machine.checkpointMemoryBound
+    this.reserveIndex = frozenIndex
+    return this.overtaking.admit(write, writes.waiting)
+  }
+
+  /** Called with every heartbeat. The margin grows from zero, so that a brief wait refuses no hasty caller. */
+  refuseLate(): void {
+    const { id, machine, now, writes } = this.node
+    this.heldSince = writes.parkedCount > 0 && this.holdsWrites ? this.heldSince ?? now : null
+    if (this.heldSince === null) return
+    const latest = now + Math.min(marginMs, now - this.heldSince)
+    const message = `the checkpoints of ${id} do not keep up with the writes, and its memory limits each to ` +
+      `${Math.ceil(machine.checkpointMemoryBound / MiB)} MiB; try again later, or give it more memory or a faster disk`
+    for (const write of writes.waiting) {
+      if (write.phase !== "Parked" || write.isInDoubt || write.deadline > latest) continue
+      writes.refuse(write, new Overloaded({ message, retryAfterMs }))
+    }
+  }
+}

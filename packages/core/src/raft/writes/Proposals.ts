@@ -1,0 +1,64 @@
+/** The writes that reach a leader: each enters the log, waits in the order of its arrival, or is refused. */
+import { needsClock } from "../../store/Commands.ts"
+import type { CatchingUp } from "../catchup/CatchingUp.ts"
+import type { LeaseKeeper } from "../leases/LeaseKeeper.ts"
+import type { LeaderLog } from "../log/LeaderLog.ts"
+import type { Replication } from "../log/Replication.ts"
+import type { LeaderHealth } from "../roles/LeaderHealth.ts"
+import type { NodeState } from "../roles/NodeState.ts"
+import type { PendingWrite } from "./PendingWrite.ts"
+
+interface LeaderParts {
+  readonly catchingUp: Pick<CatchingUp, "spend">
+  readonly health: Pick<LeaderHealth, "offer">
+  readonly leases: Pick<LeaseKeeper, "tellTime">
+  readonly log: LeaderLog
+  readonly replication: Pick<Replication, "awaited">
+}
+
+export class Proposals {
+  private readonly node: Pick<NodeState, "diskSpace" | "now" | "parts" | "writes">
+  private readonly leader: LeaderParts
+  private readonly holdsAll: () => boolean
+
+  /** `holdsAll` is true while no write at all may enter the log. */
+  constructor(node: Proposals["node"], leader: LeaderParts, holdsAll: () => boolean) {
+    this.node = node
+    this.leader = leader
+    this.holdsAll = holdsAll
+  }
+
+  takeForwarded(write: PendingWrite | null): void {
+    if (write === null) return
+    const { limits: { pendingBytes, pendingWrites } } = this.node.parts
+    const { bytes, count } = this.node.writes
+    if (count > 2 * pendingWrites || bytes > 2 * pendingBytes) this.leader.log.refuse(write)
+    else this.propose(write)
+  }
+
+  propose(write: PendingWrite): void {
+    const { leader: { catchingUp, health, leases, log, replication }, node } = this
+    // The next sweep fails it, and nothing was written.
+    if (write.deadline <= node.now) return
+    // A write that would be refused waits for a successor with space, which need not wait for the next heartbeat.
+    if (node.diskSpace.isFull) health.offer()
+    const waits = this.mustWait(write)
+    if (waits || (needsClock(write.record) && !leases.tellTime(write.record))) return node.writes.park(write)
+    const answeredAt = log.answerEmptyClaim(write)
+    if (answeredAt === null && !log.take(write)) return
+    if (answeredAt === null) catchingUp.spend(write.record.length)
+    if (write.origin !== null) replication.awaited(write.origin.from, answeredAt ?? write.index)
+  }
+
+  takeParked(): void {
+    if (this.holdsAll() || this.leader.log.memory.holdsWrites) return
+    for (const write of this.node.writes.takeParked()) if (write.phase === "Parked") this.propose(write)
+  }
+
+  private mustWait(write: PendingWrite): boolean {
+    const { memory } = this.leader.log
+    if (this.holdsAll()) return true
+    // Without a comparison of their keys, no write passes a parked one.
+    return memory.holdsWrites ? !memory.letsOvertake(write) : this.node.writes.parkedCount > 0
+  }
+}

@@ -31,6 +31,7 @@ import { mixStores } from "./world/FirstReleaseStores.ts"
 import { calmNetwork } from "./world/NetworkFaults.ts"
 import { makePrng } from "./world/Prng.ts"
 import { SimCluster } from "./world/SimCluster.ts"
+import { drawMemories } from "./world/SimMemory.ts"
 import type { SimNode } from "./world/SimNode.ts"
 import type { Violation } from "./world/SimWorld.ts"
 
@@ -118,6 +119,7 @@ class Simulation {
     })
     this.side = new SideLoads(this.cluster, plan, () => this.isLoaded && this.isFounded, () => ++this.serial)
     mixStores(makePrng(plan.seed).fork("stores"), this.cluster.nodes.values())
+    drawMemories(makePrng(plan.seed).fork("memory"), Array.from(this.cluster.nodes.values(), ({ disk }) => disk.memory))
     for (const node of this.cluster.nodes.values()) this.startClients(node)
     this.adversary = new Adversary(this.cluster, plan, {
       onStart: (node) => this.startClients(node),

@@ -99,3 +99,14 @@ it("scans show what a set would, while runs of keys come and go", () => {
     )
   }
 })
+
+// fails-with: checkpoint-forgets-the-gaps
+it("the end of a checkpoint does not make scans pass the newer deletions again", () => {
+  const queue = new Queue()
+  for (let i = 0; i < count; i++) queue.put(i)
+  queue.freeze()
+  for (let i = 0; i < count - 1; i++) queue.remove(i)
+  queue.read(1, {})
+  queue.thaw()
+  queue.expectCheapHead(false, [nameKey(count - 1)])
+})

@@ -25,6 +25,7 @@ import { bounded } from "./progress/Quiescence.ts"
 import { shortTurns } from "./progress/ShortTurns.ts"
 import { slowMinority } from "./progress/SlowMinority.ts"
 import { stability } from "./progress/Stability.ts"
+import { boundedCheckpoints } from "./state/BoundedCheckpoints.ts"
 import { discardedState } from "./state/DiscardedState.ts"
 import { exactlyOnce } from "./state/ExactlyOnce.ts"
 import { indexedExpiry } from "./state/IndexedExpiry.ts"
@@ -72,6 +73,7 @@ export const allInvariants: ReadonlyArray<(view: GlobalView) => Invariant> = [
   leaseTimes,
   leasesEnd,
   indexedExpiry,
+  boundedCheckpoints,
   wholeRevisions,
   measuredTxns
 ]

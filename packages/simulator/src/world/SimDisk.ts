@@ -29,6 +29,7 @@ import { Effect } from "effect"
 import type { Context } from "effect"
 import { SimDevice } from "./SimDevice.ts"
 import type { SimHost } from "./SimHost.ts"
+import { SimMemory } from "./SimMemory.ts"
 import { SimState, type StateCopy } from "./SimState.ts"
 import { SimVolume } from "./SimVolume.ts"
 import type { SimWorld } from "./SimWorld.ts"
@@ -61,6 +62,7 @@ export class SimDisk {
   readonly stateDevice: SimDevice
   readonly state: SimState
   readonly volume: SimVolume
+  readonly memory: SimMemory = new SimMemory()
   identity: Identity | null = null
   hardState: HardState | null = null
   /** True if the disk was wiped or damaged. Its node takes no further part in the run, and may stop itself. */
@@ -142,7 +144,7 @@ export class SimDisk {
     this.stateDevice.attach(host)
     this.state.attach()
     this.issuedLast = this.last
-    return { log: this.logStore(), state: this.volume.extend(this.state.store()) }
+    return { log: this.logStore(), state: this.memory.extend(this.volume.extend(this.state.store()), host) }
   }
 
   crash(): void {

@@ -347,7 +347,7 @@ export class LeaseKeeper {
   }
 
   private advance(ms: number, keys: number): void {
-    const most = Math.min(keys, Math.ceil(this.node.diskSpeed.limit))
+    const most = Math.min(keys, Math.ceil(this.node.diskSpeed.limit), this.log.memory.maxExpiringKeys)
     const index = this.log.add({ _tag: "AdvanceClock", term: this.node.term, ms, most })
     if (most > 0) this.expiryIndex = index
     this.loggedMs = ms

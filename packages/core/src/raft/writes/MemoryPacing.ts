@@ -8,7 +8,7 @@
 import { Overloaded } from "../../DistKvError.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { LogIndex } from "../../domain/Position.ts"
-import { estimateRecordMemory } from "../../store/keys/CheckpointMemory.ts"
+import { deletionBytes, estimateRecordMemory } from "../../store/keys/CheckpointMemory.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { Overtaking } from "./Overtaking.ts"
 import type { PendingWrite } from "./PendingWrite.ts"
@@ -58,6 +58,11 @@ export class MemoryPacing {
   get holdsExpiry(): boolean {
     const { machine } = this.node
     return machine.checkpointMemory >= (1 + reserveShare) * machine.checkpointMemoryBound
+  }
+
+  /** The most keys that may expire in one command, so that it fits in the reserve. */
+  get maxExpiringKeys(): number {
+    return Math.ceil(reserveShare * this.node.machine.checkpointMemoryBound / deletionBytes)
   }
 
   /** True if a new write may enter the log although `holdsWrites` is true. */

@@ -19,6 +19,9 @@ const copies = 4
 /** An operation of a txn takes at least about this many bytes of its record. */
 const operationBytes = 16
 
+/** About the most memory for the deletion of a short key. */
+export const deletionBytes: number = objectBytes + pageBytes + copies * inlineBytes
+
 /** `isFirst` is true for the first change of its key since the last checkpoint began. Only that one adds a row. */
 export const estimateChangeMemory = ({ entry, key, previous }: HistoryEvent, isFirst: boolean): number => {
   const valueBytes = entry === null ? 0 : entry.value.length

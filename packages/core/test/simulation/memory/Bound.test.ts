@@ -1,0 +1,136 @@
+/** More changes than the memory of a checkpoint holds. Each run also checks I240. */
+import { DistKv } from "@distkv/core"
+import type { SimCluster } from "@distkv/simulator"
+import { followersOf, get, set, tagOf } from "@distkv/simulator/internal/calls"
+import { assert, it } from "@effect/vitest"
+import { Array as Arr, Effect, type Fiber } from "effect"
+import { batchKeys, nameKey, setBatch, setExpiringBatch, startStore } from "./LargeStore.ts"
+
+/** About 200 new keys. */
+const bound = 1024 * 1024
+const checkpointMs = 300
+
+const slowCheckpoints = (cluster: SimCluster, ms = checkpointMs): SimCluster => {
+  for (const id of cluster.ids) cluster.node(id).disk.stateDevice.faults.minDelayMs = ms
+  return cluster
+}
+
+/** Twenty batches that arrive together, and wait for several checkpoints. */
+const beginImport = () => {
+  const cluster = slowCheckpoints(startStore(3, () => bound))
+  const leader = cluster.leader()!
+  const calls = Arr.makeBy(20, (batch) => cluster.fork(leader, setBatch(batch)))
+  cluster.run(50)
+  return { calls, cluster, leader }
+}
+
+const isDone = (call: Fiber.Fiber<unknown, unknown>): boolean => call.pollUnsafe() !== undefined
+
+/** Runs until the node has stored so many keys. Returns the most keys that one checkpoint has added or removed. */
+const findLargestCheckpoint = (cluster: SimCluster, id: string, keys: number): number => {
+  const count = (): number => cluster.node(id).disk.state.meta?.keys ?? 0
+  let [last, largest] = [count(), 0]
+  cluster.until(`${id} has stored ${keys} keys`, () => {
+    largest = Math.max(largest, Math.abs(count() - last))
+    last = count()
+    return last === keys
+  }, 120_000)
+  return largest
+}
+
+it("an import waits outside the log, and all of it is stored in checkpoints that follow each other at once", () => {
+  const { calls, cluster, leader } = beginImport()
+  const began = cluster.now
+  assert.isAtMost(findLargestCheckpoint(cluster, leader, 20 * batchKeys), 5 * batchKeys)
+  assert.isBelow(cluster.now - began, 5 * checkpointMs + 1200)
+  assert.deepStrictEqual(calls.map((call) => tagOf(call.pollUnsafe()!)), Arr.replicate("success", 20))
+})
+
+it("a small write passes the import, on the leader and through a follower", () => {
+  const { calls, cluster, leader } = beginImport()
+  const began = cluster.now
+  for (const id of [leader, ...followersOf(cluster)]) cluster.call(id, set("session", id))
+  assert.isBelow(cluster.now - began, 100)
+  assert.isFalse(isDone(calls.at(-1)!))
+})
+
+it.each([0, 1, batchKeys - 1])("a small write stays behind a waiting batch that has its key in place %i", (place) => {
+  const { calls, cluster, leader } = beginImport()
+  const key = nameKey(19 * batchKeys + place)
+  cluster.call(leader, set(key, "later"))
+  assert.isTrue(calls.every(isDone))
+  assert.strictEqual(cluster.call(leader, get(key)), "later")
+})
+
+it("a small write stays behind a waiting range delete", () => {
+  const { cluster, leader } = beginImport()
+  const deletion = cluster.fork(leader, Effect.flatMap(DistKv, (kv) => kv.deleteRange({ prefix: "cart/" })))
+  cluster.call(leader, set("cart/1", "later"))
+  cluster.until("the range is deleted", () => isDone(deletion))
+  assert.strictEqual(cluster.call(leader, get("cart/1")), "later")
+})
+
+it("a flood of small writes uses only the reserve", () => {
+  const cluster = slowCheckpoints(startStore(1, () => bound))
+  for (let n = 0; n < 1000; n++) cluster.fork("n1", set(nameKey(n), "v"))
+  assert.isAtMost(findLargestCheckpoint(cluster, "n1", 1000), 260)
+})
+
+it("a write that would run out of time is refused with the cause, and has no effect", () => {
+  const { cluster, leader } = beginImport()
+  const error = cluster.call(leader, Effect.flip(setBatch(20, 500)))
+  assert.strictEqual(error._tag, "Overloaded")
+  assert.match(error.message, /its memory limits each to 1 MiB.*more memory/)
+  cluster.run(5000)
+  assert.strictEqual(tagOf(cluster.exit(leader, get(nameKey(20 * batchKeys)))), "KeyNotFound")
+})
+
+it("writes that each exceed the bound go through one by one", () => {
+  const cluster = startStore(3, () => 1024)
+  const all = Effect.all(Arr.makeBy(3, (batch) => setBatch(batch, 1000)), { concurrency: "unbounded" })
+  assert.lengthOf(cluster.call(cluster.leader()!, all), 3)
+})
+
+it("a follower with less memory than its leader keeps its own bound, also in the replay after a crash", () => {
+  const cluster = slowCheckpoints(startStore(3, () => undefined))
+  const [leader, [follower]] = [cluster.leader()!, followersOf(cluster)]
+  const { disk } = cluster.node(follower)
+  for (let batch = 0; batch < 20; batch++) cluster.call(leader, setBatch(batch))
+  cluster.crash(follower)
+  assert.strictEqual(disk.state.meta?.keys ?? 0, 0)
+  disk.memory.checkpointBytes = bound / 4
+  cluster.restart(follower, false)
+  assert.isAtMost(findLargestCheckpoint(cluster, follower, 20 * batchKeys), 3 * batchKeys)
+})
+
+it.each(
+  [
+    ["a range delete", (kv: DistKv["Service"]) => kv.deleteRange({ prefix: "users/", limit: 20 }), 220],
+    [
+      "single deletes",
+      (kv: DistKv["Service"], step: number) =>
+        Effect.forEach(Arr.range(0, 19), (i) => kv.delete(nameKey(20 * step + i))),
+      170
+    ]
+  ] as const
+)("the old values count for %s", (_, deleteSome, most) => {
+  const cluster = slowCheckpoints(startStore(1, () => bound))
+  for (let batch = 0; batch < 12; batch++) cluster.call("n1", setBatch(batch, 60_000, "v".repeat(1000)))
+  findLargestCheckpoint(cluster, "n1", 600)
+  const step = (i: number) => Effect.flatMap(DistKv, (kv): Effect.Effect<unknown, unknown> => deleteSome(kv, i))
+  cluster.fork("n1", Effect.forEach(Arr.range(0, 29), step))
+  assert.isAtMost(findLargestCheckpoint(cluster, "n1", 0), most)
+})
+
+it("keys that expire together leave room for small writes", () => {
+  const cluster = startStore(1, () => bound)
+  for (let batch = 0; batch < 16; batch++) cluster.call("n1", setExpiringBatch(batch, 3000))
+  slowCheckpoints(cluster)
+  for (let i = 0; i < 120; i++) {
+    const began = cluster.now
+    cluster.call("n1", set("session", "v"))
+    assert.isBelow(cluster.now - began, 50)
+    cluster.run(50)
+  }
+  assert.isEmpty(cluster.call("n1", Effect.flatMap(DistKv, (kv) => kv.list({ prefix: "users/" }))).entries)
+})

@@ -118,6 +118,7 @@ export { type DescribedContender, findLocks, type ListedLock, locksPrefix } from
 export { modifyOver } from "./recipes/Modify.ts"
 export { keepWatching, untilAvailable } from "./recipes/Outages.ts"
 export { withRecipes } from "./recipes/Recipes.ts"
+export { retryStep, type StepRetry, withStepRetries } from "./recipes/Steps.ts"
 export { keepFollowing, now as monotonicNow, pauseAfter } from "./recipes/Store.ts"
 export { SetsAside } from "./replicas/Outdated.ts"
 export { OwnDisk } from "./replicas/OwnDisk.ts"

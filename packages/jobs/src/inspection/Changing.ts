@@ -1,6 +1,6 @@
 /** Removes jobs, or ends their delay. Removing only deletes, so it also works on a full disk. Ids are segments. */
 import { type Entry, Guard, maxTxnOperations, Op, type ServiceError } from "@distkv/core/internal/contract"
-import { findPlace, idIn, placeOf, readyKey, textOf } from "@distkv/core/internal/jobs"
+import { findPlace, idIn, placeOf, readyKey, textOf, withStepRetries } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
 import { readPlace, type StoredQueue, wallTime } from "../Layout.ts"
 import { findReady, readEntries } from "./Lookup.ts"
@@ -51,7 +51,7 @@ export const endDelay = Effect.fnUntraced(function*(
 
 /** Each job vanishes as a whole. It ends even if jobs keep coming, which may stay. A pause stays too. */
 export const clearQueue = Effect.fnUntraced(function*(queue: StoredQueue): Effect.fn.Return<void, ServiceError> {
-  const { kv } = queue
+  const kv = withStepRetries(queue.kv)
   const sweep = Effect.fnUntraced(function*(prefix: string, chooseKeys: (entry: Entry) => ReadonlyArray<string>) {
     for (let after: string | undefined;;) {
       const { entries } = yield* kv.list({ prefix, after, reverse: true, limit: Math.floor(maxTxnOperations / 3) })
@@ -65,8 +65,8 @@ export const clearQueue = Effect.fnUntraced(function*(queue: StoredQueue): Effec
     }
   })
   yield* sweep(queue.ready, ({ key }) => [key, queue.element + idIn(key), queue.claim + idIn(key)])
-  yield* forget(queue, "failed", Infinity)
-  yield* forget(queue, "completed", Infinity)
+  yield* forget({ ...queue, kv }, "failed", Infinity)
+  yield* forget({ ...queue, kv }, "completed", Infinity)
   yield* sweep(queue.element, ({ key, ttl }) => ttl == null ? [] : [key])
   for (const prefix of [queue.hung, queue.keptAt, queue.kept]) yield* sweep(prefix, ({ key }) => [key])
 })

@@ -75,10 +75,24 @@ export const decodeExpiring = (entry: Entry | null | undefined, now: number): Ex
   throw new DistKvError(`cannot read ${JSON.stringify(key)}, because ${reason}`, fields, { cause })
 }
 
-/** Deletes any number of keys, in steps. Returns the revision of the last one. */
+/** The time for which one step is repeated, as in the library's other work of many steps. */
+const stepRetryMs = 60_000
+const minPauseMs = 100
+
+/** Deletes any number of keys, in steps that wait out `Overloaded`. Returns the revision of the last one. */
 export const clearPrefix = async (kv: DistKv, prefix: string): Promise<number> => {
+  let deadline = performance.now() + stepRetryMs
   while (true) {
-    const { more, revision } = await kv.deleteRange({ prefix, limit: 1000 })
-    if (more !== true) return revision
+    try {
+      const { more, revision } = await kv.deleteRange({ prefix, limit: 1000 })
+      if (more !== true) return revision
+      deadline = performance.now() + stepRetryMs
+    } catch (error) {
+      if (!(error instanceof DistKvError) || error.code !== "Overloaded") throw error
+      const pauseMs = Math.max(minPauseMs, error.retryAfterMs)
+      if (performance.now() + pauseMs >= deadline) throw error
+      // The caller waits, so this timer keeps the process alive.
+      await new Promise((resolve) => void setTimeout(resolve, pauseMs))
+    }
   }
 }

@@ -5,6 +5,7 @@ import { Keyv as Keyv6 } from "keyv6"
 import { createServer } from "node:http"
 import { describe, expect, it, vi } from "vitest"
 import { type KeyvStore, keyvStore } from "../../src/adapters/index.ts"
+import { DistKvError } from "../../src/index.ts"
 import { rejection } from "../Stores.ts"
 import { hour, listen, listKeys, openMemory, readRevision, replaceCalls, withoutExpiry } from "./Setup.ts"
 
@@ -121,3 +122,19 @@ it.each(["5 minutes", "1 minute", "1.5  hours", "2 weeks", "90000 millis", "3 da
     expect((await kv.get("cache//a"))!.ttl).toBe((await kv.get("plain"))!.ttl)
   }
 )
+
+it("clear waits out Overloaded, but not for more than a minute", async () => {
+  const kv = await openMemory()
+  const pauses = [60_000, 1, 1]
+  const cache = keyvStore(replaceCalls(kv, {
+    deleteRange: (options) => {
+      const retryAfterMs = pauses.shift()
+      if (retryAfterMs === undefined) return kv.deleteRange(options)
+      return Promise.reject(new DistKvError("busy", { code: "Overloaded", retryAfterMs, applied: "no" }))
+    }
+  }))
+  await cache.set("a", "1")
+  await rejection("Overloaded", cache.clear())
+  await cache.clear()
+  expect(await listKeys(kv)).toEqual([])
+})

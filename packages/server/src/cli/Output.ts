@@ -49,20 +49,6 @@ export const whileOutputIsOpen = <E, R>(command: Effect.Effect<void, E, R>): Eff
     Effect.raceFirst(command, Effect.raceFirst(Deferred.await(stdout.closed), awaitReaderExit(stdout.sink.descriptor)))
   )
 
-/**
- * Runs a long task that can show its progress. On a terminal, the progress is one line that is overwritten, and cleared
- * at the end. Otherwise nothing is shown.
- */
-export const withProgress = <A, E, R>(
-  run: (show: (line: string) => void) => Effect.Effect<A, E, R>
-): Effect.Effect<A, E, R> =>
-  StandardStreams.use(({ stderr: { sink } }) => {
-    const show = (line: string) => {
-      if (sink.isTerminal) sink.send(`\r\u001b[K${line}`, () => undefined)
-    }
-    return Effect.ensuring(run(show), Effect.sync(() => show("")))
-  })
-
 /** Quotes a word for a shell, if necessary. */
 export const shellWord = (word: string): string =>
   /^[\w./:@%+=,-]+$/.test(word) ? word : `'${word.replaceAll("'", "'\\''")}'`

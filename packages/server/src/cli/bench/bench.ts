@@ -4,6 +4,7 @@ import { type EncryptionJson, endpointsOf } from "@distkv/client/internal"
 import { defaultTimeoutMs, monotonicMs } from "@distkv/core/internal"
 import { Clock, Duration, Effect, Fiber, Ref, Schedule, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
+import { deleteAll } from "../commands/deleteAll.ts"
 import { clientOptions } from "../Connection.ts"
 import { failed } from "../ExitStatus.ts"
 import type { EndpointFlags } from "../Flags.ts"
@@ -188,7 +189,7 @@ const report = Effect.fnUntraced(function*(flags: BenchFlags, options: ClientOpt
 
 /** Deletes the keys. They remain if the cluster has lost its leader. */
 const cleanUp = (store: typeof DistKvClient.Service, prefix: string) =>
-  store.deleteRange({ prefix }).pipe(
+  deleteAll(store, { prefix }, () => undefined).pipe(
     Effect.catch((error) => noteLine(`distkv: the keys under ${prefix} could not be deleted: ${error.message}`))
   )
 

@@ -6,8 +6,8 @@ import { Argument, Command } from "effect/cli"
 import { readFileSync } from "node:fs"
 import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
 import { Json, orUndefined, toggle, valued } from "../Flags.ts"
-import { noteLine, printJson, printLine, withProgress } from "../Output.ts"
-import { StandardStreams } from "../streams/OutputStream.ts"
+import { noteLine, printJson, printLine } from "../Output.ts"
+import { withProgress } from "../Progress.ts"
 
 /** The error does not repeat the text, which may have a password. */
 const parseUrl = (name: string, text: string): Effect.Effect<URL, CommandFailed> => {
@@ -20,18 +20,13 @@ const parseUrl = (name: string, text: string): Effect.Effect<URL, CommandFailed>
 
 const describeProgress = ({ done, step, total }: CopyProgress): string => `${step}: ${done} of ${total} keys`
 
-/** A terminal gets one line that changes. A log gets a new one every five seconds. */
 const showingProgress = <A, E>(
   run: (report: (progress: CopyProgress) => void) => Effect.Effect<A, E>
-): Effect.Effect<A, E> => {
-  let line = "connecting"
-  const log = StandardStreams.use(({ stderr }) =>
-    stderr.sink.isTerminal
-      ? Effect.never
-      : Effect.forever(Effect.delay(Effect.suspend(() => noteLine(line)), "5 seconds"))
-  )
-  return Effect.raceFirst(withProgress((show) => run((progress) => show(line = describeProgress(progress)))), log)
-}
+): Effect.Effect<A, E> =>
+  withProgress({ isLogged: true }, (show) => {
+    show("connecting")
+    return run((progress) => show(describeProgress(progress)))
+  })
 
 const copyCommand = Command.make("copy", {
   caFile: orUndefined(

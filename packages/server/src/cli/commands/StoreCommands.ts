@@ -6,7 +6,8 @@ import { Argument, Command } from "effect/cli"
 import { connect } from "../Connection.ts"
 import { type CommandFailed, misused } from "../ExitStatus.ts"
 import { choice, count, endpoints, Json, orUndefined, timeout, toggle, valued } from "../Flags.ts"
-import { printJson, printLine, printValue, whileOutputIsOpen, withProgress } from "../Output.ts"
+import { printJson, printLine, printValue, whileOutputIsOpen } from "../Output.ts"
+import { describeSteps, withProgress } from "../Progress.ts"
 import { escapeField } from "../streams/Escaping.ts"
 import { readStandardInput } from "../streams/StandardInput.ts"
 import { deleteAll } from "./deleteAll.ts"
@@ -136,9 +137,9 @@ export const deleteCommand = Command.make("delete", {
     const store = yield* connect(flags.endpoints)
     const { deleted, revision } = range === null
       ? yield* store.delete(flags.key ?? "", { ifRevision: flags.ifRevision, timeout: flags.timeout })
-      : yield* withProgress((show) =>
-        deleteAll(store, { ...range, timeout: flags.timeout }, (done) =>
-          show(`deleted ${done.toLocaleString("en-US")} keys`))
+      : yield* withProgress({ isLogged: !(yield* Json) }, (show) =>
+        deleteAll(store, { ...range, timeout: flags.timeout }, (done, isWaiting) =>
+          show(describeSteps("deleted", done, "key", isWaiting)))
       )
     if (yield* Json) {
       return yield* printJson({ revision: String(revision), deleted })

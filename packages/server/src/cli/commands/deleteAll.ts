@@ -1,6 +1,7 @@
 /** Deleting a range of any size. */
 import type { ClientError, DistKvClient } from "@distkv/client"
 import { type DeleteRangeOptions, type DeleteRangeResult, InvalidRequest } from "@distkv/core"
+import { retryStep, type StepRetry } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { PartlyDone } from "../ExitStatus.ts"
 
@@ -8,18 +9,21 @@ import { PartlyDone } from "../ExitStatus.ts"
 const stepEntries = 2000
 
 type Store = DistKvClient["Service"]
+type Range = DeleteRangeOptions & Pick<StepRetry, "timeout">
+/** Gets the number of deleted entries, and whether the next step waits because of `Overloaded`. */
+type Progress = (deleted: number, isWaiting: boolean) => void
 
 /**
  * Deletes all entries of a range: at one revision if one command suffices, otherwise in steps from the first key on.
- * `progress` gets the number of deleted entries.
+ * The timeout applies to each step.
  */
 export const deleteAll = (
   store: Store,
-  range: DeleteRangeOptions,
-  progress: (deleted: number) => void
+  range: Range,
+  progress: Progress
 ): Effect.Effect<DeleteRangeResult, ClientError | PartlyDone> =>
   Effect.catchTag(
-    store.deleteRange(range),
+    retryStep(store.deleteRange(range), { timeout: range.timeout, onWait: () => progress(0, true) }),
     "InvalidRequest",
     (refusal) =>
       Effect.mapError(deleteInSteps(store, range, progress), (failure) =>
@@ -31,17 +35,18 @@ export const deleteAll = (
 
 const deleteInSteps = Effect.fnUntraced(function*(
   store: Store,
-  range: DeleteRangeOptions,
-  progress: (deleted: number) => void
+  range: Range,
+  progress: Progress
 ): Effect.fn.Return<DeleteRangeResult, ClientError | PartlyDone> {
   let deleted = 0
+  const retry = { timeout: range.timeout, onWait: () => progress(deleted, true) }
   while (true) {
     const step = yield* Effect.mapError(
-      store.deleteRange({ ...range, limit: stepEntries }),
+      retryStep(store.deleteRange({ ...range, limit: stepEntries }), retry),
       (failure) => deleted === 0 ? failure : new PartlyDone({ deleted, failure })
     )
     deleted += step.deleted
     if (step.more !== true) return { revision: step.revision, deleted }
-    progress(deleted)
+    progress(deleted, false)
   }
 })

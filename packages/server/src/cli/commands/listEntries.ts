@@ -1,6 +1,7 @@
 /** Reading a range of any size, or its beginning. */
 import type { ClientError, DistKvClient } from "@distkv/client"
 import type { EntriesOptions, Entry, ServiceError } from "@distkv/core"
+import { retryStep, type StepRetry } from "@distkv/core/internal"
 import { Effect, Option, Stream } from "effect"
 import { clientOptions } from "../Connection.ts"
 import type { EndpointFlags } from "../Flags.ts"
@@ -9,12 +10,13 @@ import type { EndpointFlags } from "../Flags.ts"
 const pageEntries = 1000
 
 type Store = typeof DistKvClient.Service
+type Range = EntriesOptions & Pick<StepRetry, "timeout">
 type Entries = Stream.Stream<Entry, ClientError | ServiceError>
 
 /** The first entries of a range, or all of them, at one revision. */
 export const listEntries = Effect.fnUntraced(function*(
   endpoints: EndpointFlags,
-  range: EntriesOptions,
+  range: Range,
   limit: number | undefined
 ) {
   const { DistKvClient, readRange } = yield* Effect.promise(() => import("@distkv/client"))
@@ -46,16 +48,16 @@ interface Position {
  * All pages have the revision of the first one. As long as a member runs the first release, each page shows the entries
  * as they are when it is read.
  */
-const readPages = (store: Store, range: EntriesOptions, limit: number): Entries =>
+const readPages = (store: Store, range: Range, limit: number): Entries =>
   Stream.paginate({ left: limit }, ({ after, atRevision, left }: Position) =>
     Effect.gen(function*() {
       const options = { ...range, ...(after === undefined ? {} : { after }), limit: Math.min(left, pageEntries) }
       const same = typeof atRevision === "number"
-        ? yield* store.list({ ...options, atRevision }).pipe(
+        ? yield* retryStep(store.list({ ...options, atRevision }), range).pipe(
           Effect.catchTags({ InvalidRequest: () => Effect.succeed(null), DeadlineExceeded: () => Effect.succeed(null) })
         )
         : null
-      const { entries, more, revision } = same ?? (yield* store.list(options))
+      const { entries, more, revision } = same ?? (yield* retryStep(store.list(options), range))
       const rest = {
         after: entries.at(-1)?.key,
         atRevision: same !== null || atRevision === undefined ? revision : null,

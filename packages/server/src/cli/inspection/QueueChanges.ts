@@ -1,4 +1,5 @@
 /** The flags of `queues` that change jobs, a queue or a schedule. */
+import { withStepRetries } from "@distkv/core/internal"
 import {
   actOnJob,
   actOnJobs,
@@ -11,9 +12,11 @@ import { Effect, Stream } from "effect"
 import { failed } from "../ExitStatus.ts"
 import { Json } from "../Flags.ts"
 import { printJson, printLine } from "../Output.ts"
-import { readPages, toLine } from "./Listing.ts"
+import { describeSteps, withProgress } from "../Progress.ts"
+import { readPages, type StoreFlags, toLine } from "./Listing.ts"
 
 export type ChangeFlags =
+  & Pick<StoreFlags, "timeout">
   & Readonly<Record<"retry" | "drop" | "cancel" | "runNow" | "cancelAll", string | undefined>>
   & Readonly<Record<"retryAll" | "dropAll" | "runAll" | "running" | "pause" | "resume" | "trigger", boolean>>
 
@@ -46,17 +49,23 @@ const changeOne = (action: JobAction, id: string, running = false) =>
   })
 
 /** The count of the finished steps is printed after a failure too, since their jobs stay changed. */
-const changeAll = (action: JobAction, state: string) =>
+const changeAll = ({ timeout }: ChangeFlags, action: JobAction, state: string) =>
   Effect.fnUntraced(function*(queue: NamedQueue) {
     const counts = { done: 0, damaged: 0 }
-    const steps = readPages((after) =>
-      Effect.map(actOnJobs(queue, action, state, after), ({ damaged, done, next }) => {
-        counts.done += done
-        counts.damaged += damaged
-        return { items: [], next }
-      })
-    )
-    const result = yield* Effect.result(Stream.runDrain(steps))
+    const { noun, verb } = words[action]
+    const result = yield* withProgress({ isLogged: !(yield* Json) }, (show) => {
+      const showCount = (isWaiting: boolean): void => show(describeSteps(verb, counts.done, noun, isWaiting))
+      const kv = withStepRetries(queue.kv, { timeout, onWait: () => showCount(true) })
+      const steps = readPages((after) =>
+        Effect.map(actOnJobs({ ...queue, kv }, action, state, after), ({ damaged, done, next }) => {
+          counts.done += done
+          counts.damaged += damaged
+          if (next != null) showCount(false)
+          return { items: [], next }
+        })
+      )
+      return Effect.result(Stream.runDrain(steps))
+    })
     if (result._tag === "Success" || counts.done > 0) yield* report(action, counts.done)
     yield* Effect.fromResult(result)
     if (counts.damaged > 0) return yield* failed(`damaged elements were not retried: ${counts.damaged}; use --drop-all`)
@@ -82,10 +91,10 @@ export const listChanges = (flags: ChangeFlags): ReadonlyArray<ReturnType<typeof
     flags.drop !== undefined && changeOne("drop", flags.drop),
     flags.cancel !== undefined && changeOne("cancel", flags.cancel, flags.running),
     flags.runNow !== undefined && changeOne("run-now", flags.runNow),
-    flags.retryAll && changeAll("retry", "failed"),
-    flags.dropAll && changeAll("drop", "failed"),
-    flags.cancelAll !== undefined && changeAll("cancel", flags.cancelAll),
-    flags.runAll && changeAll("run-now", "delayed"),
+    flags.retryAll && changeAll(flags, "retry", "failed"),
+    flags.dropAll && changeAll(flags, "drop", "failed"),
+    flags.cancelAll !== undefined && changeAll(flags, "cancel", flags.cancelAll),
+    flags.runAll && changeAll(flags, "run-now", "delayed"),
     flags.pause && changePause("pause"),
     flags.resume && changePause("resume"),
     flags.trigger && trigger

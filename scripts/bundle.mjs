@@ -42,6 +42,8 @@ const { output } = await build({
   input: { program: join(server, "src", "main.ts") },
   platform: "node",
   external: ["lmdb", "ssh2"],
+  // Without this addon, ws masks each byte by itself.
+  resolve: { alias: { bufferutil: join(server, "..", "promises", "src", "bundled", "Masks.ts") } },
   plugins: [
     { name: "dashboard", load: { filter: { id: /[\\/]DashboardPage\.ts$/ }, handler: pageModule } },
     redisThread

@@ -1,5 +1,5 @@
 /** Reads the frames of a message, and their fields. It throws `MalformedFrame` instead of reading beyond a frame. */
-import { frameHeadBytes, MalformedFrame } from "./Frames.ts"
+import { copyBytes, frameHeadBytes, MalformedFrame } from "./Frames.ts"
 
 const decoder = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
 
@@ -68,7 +68,7 @@ export class FrameReader {
 
   /** A copy, which keeps no message alive. */
   copy(size: number): Uint8Array {
-    return this.#bytes.slice(this.#skip(size), this.#at)
+    return copyBytes(this.#bytes, this.#skip(size), this.#at)
   }
 
   /** The rest of the frame, as a view of the message. */

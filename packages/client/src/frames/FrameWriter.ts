@@ -1,4 +1,5 @@
 /** Writes the fields of frames into a buffer that grows. */
+import { copyBytes } from "./Frames.ts"
 
 const encoder = new TextEncoder()
 
@@ -68,7 +69,7 @@ export class FrameWriter {
 
   /** Removes the bytes from `from` on, and returns them in a buffer of their own. */
   cut(from: number): Uint8Array {
-    const bytes = this.#bytes.slice(from, this.at)
+    const bytes = copyBytes(this.#bytes, from, this.at)
     this.truncate(from)
     return bytes
   }

@@ -79,3 +79,7 @@ export const firstCredit = { watch: 128 * KiB, entries: 1024 * KiB, snapshot: 10
 
 /** The bytes break the layout, or a limit. */
 export class MalformedFrame extends Error {}
+
+/** Copies bytes into a buffer of their own. Unlike `slice`, the constructor does not fill that with zeros first. */
+export const copyBytes = (bytes: Uint8Array, from: number, to: number): Uint8Array =>
+  to - from <= KiB ? bytes.slice(from, to) : new Uint8Array(bytes.subarray(from, to))

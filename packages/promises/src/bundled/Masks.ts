@@ -1,5 +1,5 @@
 /**
- * Masks and unmasks WebSocket frames four bytes at a time. In the published bundle, it stands in for the addon
+ * Masks and unmasks WebSocket frames four bytes at a time. In the published bundles, it stands in for the addon
  * `bufferutil`, which ws calls for all but the shortest frames. Without one, ws takes each byte by itself.
  */
 const keyWord = new Int32Array(1)

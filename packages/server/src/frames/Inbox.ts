@@ -83,8 +83,8 @@ export class Inbox {
     }
     const full = ticket.take("bodyBytes", message.length + messageWeight, true)
     if (full !== null) return this.#owner.reject(full)
-    // A copy does not keep all that the socket has read with it.
-    this.#waiting.push(new Uint8Array(message))
+    // A copy does not keep all that the socket has read with it. A message that came in parts is a copy already.
+    this.#waiting.push(message.length === message.buffer.byteLength ? message : new Uint8Array(message))
     this.#waitingBytes += message.length
   }
 

@@ -57,6 +57,24 @@ describe("a range", () => {
       assert.deepStrictEqual(seen, ["/v1/kv", "/v1/kv?after=a&atRevision=7", "/v1/kv?after=a&atRevision=7"])
     })))
 
+  it.live.each(["{", lineOf("c").replace('""', '"a!Gk="')])(
+    "gives the entries before the unreadable line %#",
+    (line) =>
+      Effect.gen(function*() {
+        const [seen, values] = [[] as Array<string>, [] as Array<ArrayBufferLike>]
+        const node = yield* listening(seen, (_, response) => {
+          const first = seen.length === 1 ? lineOf("a").replace('""', '"/wA="') + lineOf("b") : ""
+          begin(response).end(`${first}${line.trim()}\n{"revision":"7","count":3}\n`)
+        })
+        const read = Stream.runForEach(
+          readRange([node], {}),
+          ({ value }) => Effect.sync(() => values.push(value.buffer))
+        )
+        assert.strictEqual((yield* Effect.flip(read))._tag, "Unreachable")
+        assert.deepStrictEqual(values.map((buffer) => [...new Uint8Array(buffer)]), [[255, 0], []])
+      })
+  )
+
   it.live("is not taken from a page, which is all that the first release sends", () =>
     Effect.scoped(Effect.gen(function*() {
       const node = yield* listening([], (_, response) => {

@@ -1,11 +1,13 @@
-/** Copies of a range are files in the data directory. */
+/** Copies of a range, and the files in the data directory to which they move. */
 import type { EntryCopy, SnapshotUnwritten, StateStore, StorageFailed } from "@distkv/core"
-import { assert, describe, it } from "@effect/vitest"
+import { assert, describe, it, onTestFinished, vi } from "@effect/vitest"
 import { Effect, Exit, Fiber, Result, Scope } from "effect"
 import { readdirSync, statSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { Disk, realDisk } from "../src/io/Disk.ts"
+import { SnapshotFile } from "../src/snapshots/SnapshotFile.ts"
 import { aCheckpoint, openDirectory, someIdentity, temporaryDirectory } from "./directories.ts"
+import { makeViewsOld, waitUntil } from "./space/volumes.ts"
 
 const everything = { from: null, to: null, prefix: null, reverse: false, keysOnly: false }
 const keys = 20_000
@@ -32,6 +34,13 @@ const copied = (state: StateStore["Service"]) =>
 const readAll = (copy: EntryCopy): Effect.Effect<void, SnapshotUnwritten | StorageFailed> =>
   Effect.flatMap(copy.next, (next) => next === null ? Effect.void : readAll(copy))
 
+/** Returns a count of the files that have been removed from now on. */
+const watchRemovals = (): () => number => {
+  const remove = vi.spyOn(SnapshotFile.prototype, "remove")
+  onTestFinished(() => remove.mockRestore())
+  return () => remove.mock.settledResults.filter(({ type }) => type === "fulfilled").length
+}
+
 describe("a copy of a range", () => {
   it.live("is removed when its reader leaves early, and after a crash", () =>
     Effect.gen(function*() {
@@ -41,7 +50,9 @@ describe("a copy of a range", () => {
         yield* Effect.scoped(Effect.gen(function*() {
           const copy = yield* state.past!.copy(everything)
           assert.isAbove((yield* copy!.next)!.length, 0)
-          assert.lengthOf(filesIn(directory), 1)
+          makeViewsOld()
+          yield* state.checkpoint(aCheckpoint(0, 0, 1))
+          yield* waitUntil(() => filesIn(directory).length === 1)
         }))
         assert.deepStrictEqual(filesIn(directory), [])
       }))
@@ -50,15 +61,19 @@ describe("a copy of a range", () => {
       assert.deepStrictEqual(filesIn(directory), [])
     }))
 
-  it.live("fails when the disk's reserve is reached, and the store goes on", () =>
+  // fails-with: scan-gives-up-its-view-early
+  it.live("keeps its view if its file reaches the disk's reserve, and the store goes on", () =>
     Effect.gen(function*() {
       let free = 1000
       const disk = { ...realDisk, freeBytes: () => Promise.resolve(free) }
       const directory = yield* temporaryDirectory
       const state = yield* Effect.provideService(filled(directory), Disk, disk)
-      const failure = yield* Effect.flip(copied(state))
-      assert.strictEqual(failure._tag, "SnapshotUnwritten")
-      assert.match(failure.message, /free disk space is below the reserve/)
+      const copy = yield* state.past!.copy(everything)
+      const [countViews, countRemovals] = [makeViewsOld(), watchRemovals()]
+      yield* state.checkpoint(aCheckpoint(0, 0, 1))
+      yield* waitUntil(() => countRemovals() === 1)
+      yield* readAll(copy!)
+      assert.strictEqual(countViews(), 1)
       assert.deepStrictEqual(filesIn(directory), [])
       free = 1e9
       yield* state.checkpoint(aCheckpoint(0, 0, keys))
@@ -68,7 +83,13 @@ describe("a copy of a range", () => {
   it.live("shares the space above the reserve with all others", () =>
     Effect.gen(function*() {
       const directory = yield* temporaryDirectory
-      const written = () => filesIn(directory).reduce((sum, name) => sum + statSync(join(directory, name)).size, 0)
+      let mostWritten = 0
+      const written = () => {
+        const sizes = filesIn(directory).map((name) => statSync(join(directory, name), { throwIfNoEntry: false })?.size)
+        const bytes = sizes.reduce((sum: number, size = 0) => sum + size, 0)
+        mostWritten = Math.max(mostWritten, bytes)
+        return bytes
+      }
       const [reserveBytes, room] = [64 * 2 ** 20, 10e6]
       const disk = { ...realDisk, freeBytes: () => Promise.resolve(reserveBytes + room - written()) }
       const { log, state } = yield* Effect.provideService(openDirectory({ directory, reserveBytes }), Disk, disk)
@@ -80,10 +101,13 @@ describe("a copy of a range", () => {
       const copies = yield* Effect.forEach(Array.from({ length: 20 }), () => state.past!.copy(everything), {
         concurrency: "unbounded"
       })
-      const ends = yield* Effect.forEach(copies, (copy) => Effect.exit(readAll(copy!)), { concurrency: "unbounded" })
-      assert.isAbove(ends.filter(Exit.isFailure).length, 0)
+      const [countViews, countRemovals] = [makeViewsOld(), watchRemovals()]
+      yield* log.spaceLeft
+      yield* waitUntil(() => countViews() === countRemovals())
+      assert.isAbove(countRemovals(), 0)
+      for (const copy of copies) yield* readAll(copy!)
       // Each copy may have a piece on its way when the space is looked at.
-      assert.isBelow(written(), room + copies.length * 310_000)
+      assert.isBelow(Math.max(written(), mostWritten), room + copies.length * 310_000)
     }))
 
   it.live("takes turns with the others, so that only a few work at once", () =>
@@ -94,8 +118,14 @@ describe("a copy of a range", () => {
         waiting++
         return space.promise
       }
-      const state = yield* Effect.provideService(filled(yield* temporaryDirectory), Disk, { ...realDisk, freeBytes })
+      const directory = yield* temporaryDirectory
+      const state = yield* Effect.provideService(filled(directory), Disk, { ...realDisk, freeBytes })
       yield* Effect.replicateEffect(state.past!.copy(everything), 20)
+      makeViewsOld()
+      yield* state.checkpoint(aCheckpoint(0, 0, 1))
+      yield* waitUntil(() => filesIn(directory).length === 20 && waiting >= 4)
+      // Readers do not wait for those files.
+      assert.strictEqual(yield* copied(state), keys)
       space.resolve(1e9)
       assert.strictEqual(waiting, 4)
     }))
@@ -110,6 +140,7 @@ describe("a copy of a range", () => {
         disk
       )
       yield* log.saveIdentity(someIdentity)
+      const countViews = makeViewsOld()
       const copyNext = Effect.andThen(
         state.checkpoint(aCheckpoint(0, 0, 3)),
         Effect.result(state.past!.copy(everything))
@@ -119,6 +150,7 @@ describe("a copy of a range", () => {
       assert.lengthOf(copies, 64)
       for (const { failure } of begun.filter(Result.isFailure)) assert.strictEqual(failure._tag, "SnapshotUnwritten")
       for (const { success } of copies) yield* readAll(success!)
+      yield* waitUntil(() => countViews() === 0)
       // Copies of the same checkpoint share a reader.
       const counts = yield* Effect.replicateEffect(copied(state), 130, { concurrency: "unbounded" })
       assert.deepStrictEqual(new Set(counts), new Set([3]))

@@ -9,6 +9,12 @@ import { temporaryDirectory } from "./directories.ts"
 const MiB = 1024 * 1024
 const piece = new Uint8Array(MiB)
 
+const makeFile = (volume: Volume) =>
+  Effect.acquireRelease(
+    Effect.promise(() => SnapshotFile.create(volume)),
+    (file) => Effect.promise(() => file.remove())
+  )
+
 /** Observes a method of all files, until the scope closes. */
 const spyOnFiles = (method: "datasync" | "truncate" | "close") =>
   Effect.acquireRelease(
@@ -37,7 +43,7 @@ describe("a snapshot's file", () => {
       const [syncs, cuts] = [yield* spyOnFiles("datasync"), yield* spyOnFiles("truncate")]
       const closes = yield* spyOnFiles("close")
       yield* Effect.scoped(Effect.gen(function*() {
-        const file = yield* SnapshotFile.make(makeVolume(directory))
+        const file = yield* makeFile(makeVolume(directory))
         yield* Effect.promise(() => fill(file, 14))
         assert.lengthOf(syncs.mock.calls, 0)
         yield* Effect.promise(() => fill(file, 26))
@@ -50,7 +56,7 @@ describe("a snapshot's file", () => {
 
   it.live("can be neither continued nor read after a step has failed", () =>
     Effect.gen(function*() {
-      const file = yield* SnapshotFile.make(makeVolume(yield* temporaryDirectory))
+      const file = yield* makeFile(makeVolume(yield* temporaryDirectory))
       const syncs = yield* spyOnFiles("datasync")
       syncs.mockRejectedValueOnce(new Error("no space left"))
       yield* Effect.promise(async () => {

@@ -1,4 +1,5 @@
-/** Encodes values for JSON. */
+/** Encodes values for JSON, and decodes them. */
+import { Result } from "effect"
 import { Base64 } from "effect/encoding"
 
 /**
@@ -13,4 +14,11 @@ export const toBase64 = (value: Uint8Array): string => {
   let text = ""
   for (let at = 0; at < bytes.length; at += partBytes) text += bytes.toString("base64", at, at + partBytes)
   return text
+}
+
+/** Returns bytes with a buffer of their own, or null if the text is not base64. */
+export const fromBase64 = (text: string): Uint8Array | null => {
+  const bytes = typeof Buffer === "undefined" ? null : Buffer.from(text, "base64")
+  // Node's decoder is much faster, but skips invalid characters.
+  return bytes !== null && toBase64(bytes) === text ? new Uint8Array(bytes) : Result.getOrNull(Base64.decode(text))
 }

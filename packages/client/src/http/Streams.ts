@@ -1,6 +1,7 @@
 /** Watches and whole ranges at one node, as lines of JSON. */
 import {
   type EntriesOptions,
+  type Entry,
   InvalidRequest,
   millisOf,
   type Revision,
@@ -8,12 +9,13 @@ import {
   type WatchOptions,
   type WatchRange
 } from "@distkv/core/internal/contract"
-import { Duration, Effect, Schema, type Scope, Stream } from "effect"
+import { Duration, Effect, Result, Schema, type Scope, Stream } from "effect"
 import type { Failure, OpenRange, OpenWatch } from "../calls/Link.ts"
 import { Unreachable } from "../calls/Unreachable.ts"
 import type { ReplyHeaders } from "../connections/Pool.ts"
+import { fromBase64 } from "../contract/Base64.ts"
 import { toWatchMessage, WatchMessageJson } from "../contract/WatchWire.ts"
-import { EntryJson, ListedJson, RevisionText, toEntry } from "../contract/Wire.ts"
+import { entryFrom, EntryJson, ListedJson, RevisionText } from "../contract/Wire.ts"
 import { describeUnreadable, withQuery } from "./Operation.ts"
 
 export interface StreamedReply {
@@ -84,11 +86,21 @@ export const openWatch = Effect.fnUntraced(function*(
   }
 })
 
-const decodeLine = Schema.decodeUnknownEffect(Schema.fromJsonString(Schema.Union([EntryJson, ListedJson])))
+const EntryLine = Schema.Struct({ ...EntryJson.fields, value: Schema.String })
+const decodeLine = Schema.decodeUnknownResult(Schema.fromJsonString(Schema.Union([EntryLine, ListedJson])))
 const decodeRevision = Schema.decodeUnknownEffect(RevisionText)
 
 const unreadable = ({ message }: { readonly message: string }) =>
   new Unreachable({ message: describeUnreadable(message) })
+
+/** Returns null for the line that ends the list. */
+const readLine = (line: string): Entry | Unreachable | null => {
+  const json = decodeLine(line)
+  if (Result.isFailure(json)) return unreadable(json.failure)
+  if ("count" in json.success) return null
+  const value = fromBase64(json.success.value)
+  return value === null ? unreadable({ message: "a value is not base64" }) : entryFrom(json.success, value)
+}
 
 export const openRange = Effect.fnUntraced(function*(
   url: string,
@@ -105,13 +117,22 @@ export const openRange = Effect.fnUntraced(function*(
   }
   const revision = yield* Effect.mapError(decodeRevision(headers.get("distkv-revision")), unreadable)
   let isComplete = false
+  const decodeLines = (lines: ReadonlyArray<string>): Stream.Stream<Entry, Unreachable> => {
+    const found: Array<Entry> = []
+    for (const line of lines) {
+      const entry = readLine(line)
+      if (entry instanceof Unreachable) return Stream.concat(Stream.fromArray(found), Stream.fail(entry))
+      isComplete = entry === null
+      if (entry !== null) found.push(entry)
+    }
+    return Stream.fromArray(found)
+  }
   const entries = body.pipe(
     Stream.interruptWhen(untilDead),
     Stream.decodeText,
     Stream.splitLines,
-    Stream.mapEffect((line) => Effect.mapError(decodeLine(line), unreadable)),
-    Stream.filter((line) => !(isComplete = "count" in line)),
-    Stream.map((line) => toEntry(line as EntryJson)),
+    Stream.chunks,
+    Stream.flatMap(decodeLines),
     Stream.concat(
       Stream.suspend(() => isComplete ? Stream.empty : Stream.fail(loseStream(url, "it was closed too early")))
     )

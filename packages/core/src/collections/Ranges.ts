@@ -1,5 +1,5 @@
 /** A collection's `list`, `entries` and `watch`. */
-import { Effect, Predicate, Stream } from "effect"
+import { Effect, Exit, Predicate, Stream } from "effect"
 import type { DistKv, ListResult, WatchEvent, WatchMessage } from "../DistKv.ts"
 import type { Compacted, InvalidRequest, ReadError } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
@@ -33,21 +33,49 @@ export const checkRangeOptions = (
   )
 
 /** Returns no entry if the value was reported to `onInvalid`. */
-const decodeOrReport =
-  <A, In>(keys: Keyspace<A, In>, onInvalid: OnInvalid) =>
-  (entry: Entry): Effect.Effect<ReadonlyArray<CollectionEntry<A>>, DecodeFailed> =>
-    Effect.catchEager(Effect.mapEager(keys.decode(entry), (decoded) => [decoded]), (error) => {
-      if (onInvalid === undefined) return Effect.fail(error)
-      const report = onInvalid(error)
-      return Effect.isEffect(report) ? Effect.as(report, []) : Effect.succeed([])
-    })
+const reportInvalid = <A>(
+  decoding: Effect.Effect<CollectionEntry<A>, DecodeFailed>,
+  onInvalid: OnInvalid
+): Effect.Effect<ReadonlyArray<CollectionEntry<A>>, DecodeFailed> =>
+  Effect.catchEager(Effect.mapEager(decoding, (decoded) => [decoded]), (error) => {
+    if (onInvalid === undefined) return Effect.fail(error)
+    const report = onInvalid(error)
+    return Effect.isEffect(report) ? Effect.as(report, []) : Effect.succeed([])
+  })
+
+/**
+ * Entries that decode at once stay in one chunk. From the first that is bad or must wait, they go one by one, so that
+ * the entries before a bad value are delivered wherever a page ends.
+ */
+const decodeChunk = <A, In>(
+  keys: Keyspace<A, In>,
+  chunk: ReadonlyArray<Entry>,
+  onInvalid: OnInvalid
+): Stream.Stream<CollectionEntry<A>, DecodeFailed> => {
+  const decoded: Array<CollectionEntry<A>> = []
+  for (const entry of chunk) {
+    const decoding = keys.decode(entry)
+    if (!Exit.isExit(decoding) || !Exit.isSuccess(decoding)) {
+      const rest = Stream.mapEffect(
+        Stream.fromArray(chunk.slice(decoded.length)),
+        (next) => reportInvalid<A>(next === entry ? decoding : keys.decode(next), onInvalid)
+      )
+      return Stream.concat(Stream.fromArray(decoded), Stream.flattenIterable(rest))
+    }
+    decoded.push(decoding.value as CollectionEntry<A>)
+  }
+  return Stream.fromArray(decoded)
+}
 
 const decodeAll = <A, In>(
   keys: Keyspace<A, In>,
   entries: ReadonlyArray<Entry>,
   onInvalid: OnInvalid
 ): Effect.Effect<ReadonlyArray<CollectionEntry<A>>, DecodeFailed> =>
-  Effect.map(Effect.forEach(entries, decodeOrReport(keys, onInvalid)), (decoded) => decoded.flat())
+  Effect.map(
+    Effect.forEach(entries, (entry) => reportInvalid<A>(keys.decode(entry), onInvalid)),
+    (decoded) => decoded.flat()
+  )
 
 export const list = Effect.fnUntraced(function*<A, In>(
   kv: Store,
@@ -76,9 +104,9 @@ export const entries = <A, In>(
 ): Stream.Stream<CollectionEntry<A>, ReadError | Compacted | DecodeFailed> =>
   Stream.unwrap(Effect.map(checkRangeOptions(options, optionNames.entries), () => {
     const { onInvalid, ...range } = options
-    // One by one, so that the entries before a bad value are delivered wherever a page ends.
-    return Stream.flattenIterable(
-      Stream.mapEffect(kv.entries(keys.toFullRange(range)), decodeOrReport(keys, onInvalid))
+    return Stream.flatMap(
+      Stream.chunks(kv.entries(keys.toFullRange(range))),
+      (chunk) => decodeChunk(keys, chunk, onInvalid)
     )
   }))
 

@@ -21,6 +21,17 @@ export type ReadPage = (
   at: Revision | null
 ) => Effect.Effect<{ readonly result: ListResult; readonly applied: LogIndex }, ReadError | Compacted>
 
+export interface ServedCopy extends RangeCopy {
+  /** Unless this is set, the values may be the store's own, or share a buffer. */
+  readonly ownsValues?: true
+}
+
+/** For callers, who may keep or change a value. A server only encodes it, and saves this copy. */
+export const withOwnValues = ({ entries, ownsValues, revision }: ServedCopy): RangeCopy => ({
+  revision,
+  entries: ownsValues ? entries : Stream.map(entries, owned)
+})
+
 /**
  * A range that fits on one page is read like a page. A larger one is copied from a checkpoint, so that neither writes
  * nor a cut of the history affect a slow reader. If it cannot be copied, it is read in pages, which a cut ends.
@@ -32,15 +43,15 @@ export const copyPages = Effect.fnUntraced(function*(
   at: Revision | null,
   readPage: ReadPage,
   share: Share | undefined
-): Effect.fn.Return<RangeCopy, ReadError | Compacted, Scope.Scope> {
+): Effect.fn.Return<ServedCopy, ReadError | Compacted, Scope.Scope> {
   if (timeout instanceof InvalidRequest) return yield* timeout
   const { machine, parts: { clock } } = node.state
   const deadline = clock() + timeout
   // The page is not kept during the waits below.
   const first = yield* Effect.map(
     readPage(page, at),
-    ({ applied, result: { entries, more, revision } }): RangeCopy | LogIndex =>
-      more ? applied : { revision, entries: Stream.fromArray(entries) }
+    ({ applied, result: { entries, more, revision } }): ServedCopy | LogIndex =>
+      more ? applied : { revision, entries: Stream.fromArray(entries), ownsValues: true }
   )
   if (typeof first !== "number") return first
   const prepare = Effect.gen(function*() {
@@ -117,7 +128,7 @@ const streamCopy = (node: RaftNode, copy: EntryCopy, pages: RangeCopy["entries"]
         const entries = yield* runCopyStep(node, next)
         if (entries === null) return [[], Option.none<null>()] as const
         yield* checkRunning(node)
-        const shown = yield* readTimes(node, () => entries.map((entry) => owned(withTime(node, entry))))
+        const shown = yield* readTimes(node, () => entries.map((entry) => withTime(node, entry)))
         return [shown, Option.some(null)] as const
       }))
   })

@@ -7,7 +7,6 @@ import type { Key } from "../domain/Entry.ts"
 import { hasFeature } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
-import type { RangeCopy } from "../RangeCopy.ts"
 import { answered } from "../requests/Answers.ts"
 import { type Checked, keyOf } from "../requests/Checks.ts"
 import type { Page } from "../requests/Page.ts"
@@ -16,7 +15,7 @@ import { type Calls, type Look, unsupportedYet } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
 import { demandAt, entryLook, manyLook, pageLook } from "./LongReads.ts"
 import { presentPageLook } from "./Pages.ts"
-import { copyPages } from "./RangeCopies.ts"
+import { copyPages, type ServedCopy } from "./RangeCopies.ts"
 import { withTime } from "./TimeLeft.ts"
 
 /** The present entry of a key. The value belongs to the node, unless it `isCopied`. */
@@ -137,7 +136,7 @@ export const makeReads = (node: RaftNode, calls: Calls): Reads => {
 /** Copies ranges, for `entries`. */
 export const makeRangeCopies =
   (node: RaftNode, calls: Calls) =>
-  (options: EntriesOptions): Effect.Effect<RangeCopy, ReadError | Compacted, Scope.Scope> => {
+  (options: EntriesOptions): Effect.Effect<ServedCopy, ReadError | Compacted, Scope.Scope> => {
     const timeout = deadlineOf("entries", options)
     const demand = demandOf(options, true)
     const readPage = (page: Page, at: Revision | null) =>

@@ -26,6 +26,7 @@ import { keepAllAlive, makeLeaseCalls } from "./LeaseCalls.ts"
 import { makeLeaseQuestions } from "./LeaseQuestions.ts"
 import { makeNestedCall } from "./NestedTxns.ts"
 import { memberStatuses, nextChange, readMetrics, readStatus } from "./NodeStatus.ts"
+import { withOwnValues } from "./RangeCopies.ts"
 import { makeDirectGet, makeRangeCopies, makeReads } from "./Reads.ts"
 import { makeDirectTxn, txnOver } from "./Txns.ts"
 import { makeFeeds } from "./WatchFeeds.ts"
@@ -106,7 +107,8 @@ const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Serv
   const renewals = makeLeaseQuestions(node, true)
   const leases = makeLeaseCalls(node, calls, renewals)
   const txn = makeDirectTxn(node, calls, valueBytes)
-  const copy = makeRangeCopies(node, calls)
+  const servedCopy = makeRangeCopies(node, calls)
+  const copy: typeof servedCopy = (options) => Effect.map(servedCopy(options), withOwnValues)
   const applied = (timeoutMs: number) => calls.applied(timeoutMs)
   const watchReads = { applied, copy, getMany: entryCalls.getMany, list: entryCalls.list }
   const service = withCapturedArguments(withRecipes({
@@ -138,7 +140,7 @@ const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Serv
     keepAlive: keepAllAlive(node, renewals),
     feed,
     watch: watchOver(feed),
-    copy,
+    copy: servedCopy,
     status: Effect.flatMap(common.reports.latest, (report) => ifOpen(() => status(report))),
     withShare: () => makeService(node, calls.withShare(), common)
   })

@@ -9,7 +9,7 @@ import { Overloaded } from "../DistKvError.ts"
 import type { Limits } from "../DistKvSettings.ts"
 import type { Admission } from "../raft/roles/Admission.ts"
 
-/** Each copy of a large range takes a file, and one of the store's 64 views. */
+/** Each copy of a large range takes a file, or one of the store's 64 views. */
 export const maxCopiesOfShare = 24
 
 const tooManyCopies = () =>

@@ -62,6 +62,20 @@ describe("a copy of a range", () => {
       }))
   }
 
+  it.live("gives every caller values of its own", () =>
+    Effect.gen(function*() {
+      const { kv } = yield* filled((past) => past)
+      const range = { prefix: "k" }
+      const watched = kv.watch(range, { initial: true }).pipe(
+        Stream.flatMap((message) => Stream.fromArray(message._tag === "Present" ? message.entries : [])),
+        Stream.take(keys.length)
+      )
+      const { entries } = yield* copyRange(kv, range)
+      const all = [entries, kv.entries(range), watched]
+      const found = (yield* Effect.forEach([...all, ...all], (stream) => Stream.runCollect(stream))).flat()
+      assert.strictEqual(new Set(found.map(({ value }) => value.buffer)).size, 6 * keys.length)
+    }))
+
   it.live("of the past outlasts a compaction", () =>
     Effect.gen(function*() {
       const { atRevision, kv } = yield* filled((past) => past)

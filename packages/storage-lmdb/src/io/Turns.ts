@@ -25,6 +25,11 @@ export class Turns {
     this.left -= 1 + bytes / bytesPerStep
     if (this.left > 0) return false
     this.left = steps
+    return this.isOverNow()
+  }
+
+  /** The same for steps that read the state. It always reads the clock, since any page may have to come from the disk. */
+  isOverNow(): boolean {
     return performance.now() - this.began > this.allowedMs
   }
 

@@ -7,131 +7,68 @@
  * | 4 | length of the key |
  * | 4 | length of the row |
  * | … | the key and the row |
- *
- * The file is read while it is written, so the first entries are available at once. A copy fails if it reaches the
- * disk's reserve, because the log and the state need the rest.
  */
-import type { Entry, Key, Revision, Scan } from "@distkv/core"
-import { readStoredRange, type TakeEntries } from "@distkv/core/internal"
-import type { Sequence } from "../io/Failure.ts"
-import { Turns } from "../io/Turns.ts"
-import { PastRows } from "../tables/PastRows.ts"
-import { scanRows } from "../tables/RowScans.ts"
+import type { Entry, Key } from "@distkv/core"
 import { decodeRowUnsafe, encodeRow, sizeOfRowInline } from "../tables/StateRows.ts"
 import type { SnapshotFile } from "./SnapshotFile.ts"
-import type { HeldView, View } from "./StateViews.ts"
+import { type Piece, pieceBytes } from "./ViewRange.ts"
 
 const lengthBytes = 8
-/** The maximum size of a piece of the file, without its last entry. */
-const pieceBytes = 256 * 1024
 
-export interface CopyOptions {
-  readonly scan: Scan
-  /** An earlier revision that can be read in the view; null for the view's own. */
-  readonly at: Revision | null
-  /** Copies that share it take turns, piece by piece. */
-  readonly steps: Sequence
+/** A place between two entries, with the bytes and the entries before it. */
+interface Position {
+  readonly offset: number
+  readonly count: number
 }
 
 export class EntryCopyFile {
   private readonly file: SnapshotFile
-  /** The offset of each piece that was written, and the end of the last one. */
-  private readonly offsets: Array<number> = [0]
-  private isOver = false
-  private isCancelled = false
-  private failure: unknown = null
-  /** Resolves with the next piece, or at the end. */
-  private progress = Promise.withResolvers<void>()
-  /** Resolves when the writer has ended and released the view. */
-  private readonly written: Promise<void>
+  /** The beginnings of the pieces in which the file is read. */
+  private readonly starts: Array<Position> = [{ offset: 0, count: 0 }]
+  private end: Position = this.starts[0]!
 
-  /** Starts to write the entries of the scan. */
-  constructor(file: SnapshotFile, view: HeldView, options: CopyOptions) {
+  constructor(file: SnapshotFile) {
     this.file = file
-    this.written = this.write(view, options).catch((cause: unknown) => {
-      this.failure = cause
-    }).finally(() => {
-      view.release()
-      this.isOver = true
-      this.wake()
-    })
   }
 
-  /**
-   * Begins to read at the first entry. The function returns the next entries, or null after the last one. It rejects if
-   * they cannot be written or read.
-   */
-  read(): () => Promise<ReadonlyArray<Entry> | null> {
-    const { offsets } = this
-    let piece = 0
-    return async () => {
-      while (piece === offsets.length - 1 && !this.isOver) await this.progress.promise
-      if (this.failure !== null) throw this.failure
-      if (piece === offsets.length - 1) return null
-      const start = offsets[piece++]!
-      while ((offsets[piece + 1] ?? Infinity) - start <= pieceBytes) piece++
-      const bytes = await this.file.read(start, offsets[piece]! - start)
-      return decode(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))
+  /** Rejects at the disk's reserve, because the log and the state need the rest. */
+  async append(entries: ReadonlyArray<Entry>): Promise<void> {
+    if (entries.length === 0) return
+    const { end, starts } = this
+    const bytes = encode(entries)
+    await this.file.appendAll([bytes])
+    this.end = { offset: end.offset + bytes.length, count: end.count + entries.length }
+    if (end.count > 0 && this.end.offset - starts.at(-1)!.offset > pieceBytes) starts.push(end)
+  }
+
+  /** Reads the entries that follow the first `skipped` ones. */
+  async read(skipped: number): Promise<Piece> {
+    const index = this.findPiece(skipped)
+    const [start, end] = [this.starts[index]!, this.starts[index + 1] ?? this.end]
+    const bytes = await this.file.read(start.offset, end.offset - start.offset)
+    const entries = decode(Buffer.from(bytes.buffer, bytes.byteOffset, bytes.length))
+    if (entries.length !== end.count - start.count) throw new Error("its temporary file was cut short")
+    return { entries: entries.slice(skipped - start.count), isLast: end === this.end }
+  }
+
+  remove(): Promise<void> {
+    return this.file.remove()
+  }
+
+  /** The last piece that has at most `skipped` entries before it. */
+  private findPiece(skipped: number): number {
+    let [low, high] = [0, this.starts.length - 1]
+    while (low < high) {
+      const middle = Math.ceil((low + high) / 2)
+      if (this.starts[middle]!.count <= skipped) low = middle
+      else high = middle - 1
     }
-  }
-
-  /** Stops writing; resolves when the file is no longer used. */
-  close(): Promise<void> {
-    this.isCancelled = true
-    return this.written
-  }
-
-  private async write(view: HeldView, { at, scan, steps }: CopyOptions): Promise<void> {
-    const take = readView(view.use(), scan, at)
-    /** Writes one piece. Returns true at the end of the range. */
-    const step = async (): Promise<boolean> => {
-      if (this.isCancelled) return true
-      // Without its view the copy fails, so that a part does not appear complete.
-      view.use()
-      const turns = new Turns()
-      const entries: Array<Entry> = []
-      let bytes = 0
-      const isDone = take((entry) => {
-        const size = lengthBytes + sizeOfRowInline(Buffer.byteLength(entry.key), entry)
-        entries.push(entry)
-        bytes += size
-        // Stop before the event loop has waited too long.
-        return !turns.isOver(size) && bytes < pieceBytes
-      })
-      await turns.rest(() => this.append(encode(entries, bytes)))
-      return isDone
-    }
-    while (!await steps.run(step));
-  }
-
-  private async append(piece: Buffer): Promise<void> {
-    if (piece.length === 0) return
-    await this.file.appendAll([piece])
-    this.offsets.push(this.offsets.at(-1)! + piece.length)
-    this.wake()
-  }
-
-  private wake(): void {
-    this.progress.resolve()
-    this.progress = Promise.withResolvers()
+    return low
   }
 }
 
-const readView = ({ past, tables, transaction }: View, scan: Scan, at: Revision | null): TakeEntries => {
-  const view = { transaction }
-  const rows = new PastRows(tables, () => view)
-  return readStoredRange(
-    {
-      scanUnsafe: (rest) => scanRows(tables, view, rest),
-      deletedUnsafe: (rest) => rows.deleted(rest),
-      entryAtUnsafe: (...search) => rows.entryAt(past!, ...search)
-    },
-    scan,
-    at
-  )
-}
-
-const encode = (entries: ReadonlyArray<Entry>, bytes: number): Buffer => {
+const encode = (entries: ReadonlyArray<Entry>): Buffer => {
+  const bytes = entries.reduce((sum, one) => sum + lengthBytes + sizeOfRowInline(Buffer.byteLength(one.key), one), 0)
   const piece = Buffer.allocUnsafe(bytes)
   let at = 0
   for (const entry of entries) {

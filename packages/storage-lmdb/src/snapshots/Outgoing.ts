@@ -13,12 +13,12 @@ import {
 import { Effect, type Scope } from "effect"
 import { cancellable, describeCause, Sequence } from "../io/Failure.ts"
 import type { Volume } from "../space/Volume.ts"
-import { EntryCopyFile } from "./EntryCopyFile.ts"
-import { onFile, SnapshotFile } from "./SnapshotFile.ts"
+import { onFile } from "./SnapshotFile.ts"
 import type { HeldView, Reader, View } from "./StateViews.ts"
+import { type Lane, StreamedCopy } from "./StreamedCopy.ts"
 import { StreamedSnapshot } from "./StreamedSnapshot.ts"
 
-/** Maximum number of concurrent writers. With hundreds, each turn of the event loop would take a second. */
+/** Maximum number of copies that work at once. With hundreds, each turn of the event loop would take a second. */
 const copyLanes = 4
 
 const unwritten = (what: string) => (cause: unknown): SnapshotUnwritten | StorageFailed =>
@@ -31,7 +31,10 @@ export class Outgoing {
   private readonly volume: Volume
   private readonly openView: (reader: Reader) => Promise<HeldView>
   private copies = 0
-  private readonly lanes = Array.from({ length: copyLanes }, () => new Sequence())
+  private readonly lanes = Array.from(
+    { length: copyLanes },
+    (): Lane => ({ reads: new Sequence(), writes: new Sequence() })
+  )
 
   constructor(volume: Volume, openView: (reader: Reader) => Promise<HeldView>) {
     this.volume = volume
@@ -62,7 +65,7 @@ export class Outgoing {
   }
 
   /**
-   * Copies a range of the last checkpoint into a file, as it was at `at` or as it is. Null if there is no checkpoint,
+   * Copies a range of the last checkpoint, as it was at `at` or as it is. Null if there is no checkpoint,
    * or if that revision cannot be read in it.
    */
   copy(
@@ -70,8 +73,7 @@ export class Outgoing {
     at: Revision | null
   ): Effect.Effect<EntryCopy | null, SnapshotUnwritten | StorageFailed, Scope.Scope> {
     return Effect.gen({ self: this }, function*() {
-      const steps = this.lanes[++this.copies % copyLanes]!
-      const file = yield* SnapshotFile.make(this.volume)
+      const lane = this.lanes[++this.copies % copyLanes]!
       const failed = unwritten("entries cannot be copied")
       const view = yield* this.hold("client", failed)
       const { meta, past } = yield* Effect.try({ try: () => view.use(), catch: failed })
@@ -79,10 +81,9 @@ export class Outgoing {
         view.release()
         return null
       }
-      const copy = yield* Effect.acquireRelease(
-        Effect.sync(() => new EntryCopyFile(file, view, { scan, at: at === meta.revision ? null : at, steps })),
-        (begun) => Effect.promise(() => begun.close())
-      )
+      const copy = new StreamedCopy(view, { scan, at: at === meta.revision ? null : at }, lane, this.volume)
+      // The next start removes a file that is left.
+      yield* Effect.addFinalizer(() => Effect.ignore(Effect.tryPromise(() => copy.close())))
       const reread = (): EntryCopy["next"] => Effect.tryPromise({ try: copy.read(), catch: failed })
       return { revision: at ?? meta.revision, next: reread(), reread }
     })

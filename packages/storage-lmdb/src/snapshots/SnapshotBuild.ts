@@ -15,6 +15,7 @@ import {
 } from "@distkv/core"
 import { carriesReplaced, pastSnapshotVersion, snapshotVersion } from "@distkv/core/internal"
 import { Turns } from "../io/Turns.ts"
+import { uncopied } from "../lmdb/UncopiedRanges.ts"
 import { HistoryBlock } from "../tables/HistoryBlock.ts"
 import { PastRows } from "../tables/PastRows.ts"
 import { sessionRowUnsafe } from "../tables/SessionRows.ts"
@@ -51,7 +52,7 @@ export class SnapshotEncoder {
     const writer = new SnapshotWriter(header, (chunk) => this.chunks.push(chunk), version)
     this.held = held
     this.header = header
-    this.work = { view, writer, turns: new Turns(), header, past: past === null ? null : openPastRows(view) }
+    this.work = { view, writer, turns: new Turns(), header, past: past && openPastRows(view), nextEvent: null }
     this.sections = [addEntriesUnsafe, ...(isWhole ? [addEventsUnsafe] : []), addSessionsUnsafe]
   }
 
@@ -80,6 +81,8 @@ interface Work {
   readonly header: SnapshotHeader
   /** For the values that events replaced; null without a readable past. */
   readonly past: PastRows | null
+  /** The index at which to continue, if a turn has ended within a block of the history. */
+  nextEvent: number | null
 }
 
 const openPastRows = ({ tables, transaction }: View): PastRows => {
@@ -89,23 +92,28 @@ const openPastRows = ({ tables, transaction }: View): PastRows => {
 
 const addEntriesUnsafe = ({ turns, view: { tables, transaction }, writer }: Work, after: Buffer | null) => {
   const findValue = tables.finder({ transaction })
-  for (const { key, value } of tables.kv.getRange({ ...startAfter(after), transaction })) {
+  for (const { key, value } of uncopied(tables.kv).getRange({ ...startAfter(after), transaction })) {
     const entry = decodeRowUnsafe(key.toString() as Key, key, value, value.length, findValue)
     writer.add({ _tag: "Entry", entry })
-    if (turns.isOver(entry.value.length)) return key
+    if (turns.isOverNow()) return key
   }
   return null
 }
 
-const addEventsUnsafe = (
-  { header, past, turns, view: { tables, transaction }, writer }: Work,
-  after: Buffer | null
-) => {
+const addEventsUnsafe = (work: Work, after: Buffer | null) => {
+  const { header, past, turns, view: { tables, transaction }, writer } = work
   const findValue = tables.finder({ transaction })
-  for (const { key, value } of tables.history.getRange({ ...startAfter(after), transaction })) {
-    let bytes = value.length
+  const rest = after !== null && work.nextEvent !== null ? { start: after } : startAfter(after)
+  for (const { key, value } of tables.history.getRange({ ...rest, transaction })) {
     const block = new HistoryBlock(key, value)
-    for (let index = block.seekRevision(header.compactRevision + 1); index < block.length; index++) {
+    const first = work.nextEvent ?? block.seekRevision(header.compactRevision + 1)
+    work.nextEvent = null
+    for (let index = first; index < block.length; index++) {
+      // Each event may read large values from other pages.
+      if (index > first && turns.isOverNow()) {
+        work.nextEvent = index
+        return key
+      }
       const event = block.event(index, findValue)
       const before = block.before(index)
       const replaced = past === null || event.previous === null || !carriesReplaced(header, event)
@@ -116,9 +124,8 @@ const addEventsUnsafe = (
         event: before === undefined ? event : { ...event, before },
         ...(replaced !== undefined && { replaced })
       })
-      bytes += (event.entry?.value.length ?? 0) + (replaced?.length ?? 0)
     }
-    if (turns.isOver(bytes)) return key
+    if (turns.isOverNow()) return key
   }
   return null
 }
@@ -126,7 +133,7 @@ const addEventsUnsafe = (
 const addSessionsUnsafe = ({ turns, view: { tables, transaction }, writer }: Work, after: Buffer | null) => {
   for (const { key, value } of tables.sessions.getRange({ ...startAfter(after), transaction })) {
     writer.add({ _tag: "Session", row: sessionRowUnsafe(key, value) })
-    if (turns.isOver(value.length)) return key
+    if (turns.isOverNow()) return key
   }
   return null
 }

@@ -4,7 +4,7 @@
  */
 import { SnapshotUnwritten } from "@distkv/core"
 import { fileSystem, type ThreadFile } from "@distkv/files/internal"
-import { Effect, type Scope } from "effect"
+import { Effect } from "effect"
 import { randomUUID } from "node:crypto"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
@@ -63,13 +63,6 @@ export class SnapshotFile {
     const path = join(volume.directory, `outgoing-${randomUUID()}${suffix}`)
     return new SnapshotFile(await fileSystem.open(path, "w+", ownerOnly), path, volume)
   }
-
-  /** Creates a file that is removed with the scope. */
-  static readonly make = (volume: Volume): Effect.Effect<SnapshotFile, SnapshotUnwritten, Scope.Scope> =>
-    Effect.acquireRelease(
-      onFile("a temporary file cannot be created", () => SnapshotFile.create(volume)),
-      (file) => Effect.ignore(Effect.tryPromise(() => file.remove()))
-    )
 
   /** Gives the file's space back if the disk is short of it. Its readers then fail. */
   review(pressure: Pressure): Promise<void> | undefined {

@@ -25,6 +25,9 @@ export interface View {
  */
 const maxViewedCommits = 64
 
+/** A view counts as old once so many later commits have views, so that slow scans do not reach that maximum. */
+const recentCommits = 8
+
 /** A view that pins less may stay, so that a full node can be backed up. */
 const harmlessBytes = 4 * 1024 * 1024
 
@@ -37,6 +40,8 @@ export type Reader = "follower" | "client"
 export class HeldView {
   /** Called regularly while the disk has room. */
   onReview: (() => void) | null = null
+  /** False once many later commits have views. */
+  isRecent = true
   readonly transaction: Transaction
   private readonly view: View
   private readonly reader: Reader
@@ -59,6 +64,11 @@ export class HeldView {
 
   get isIdle(): boolean {
     return performance.now() - this.advancedAt > idleMs
+  }
+
+  /** Time alone makes no view old: without writes it costs nothing, and a large range takes long to read. */
+  get isOld(): boolean {
+    return !this.isRecent || (this.isIdle && this.pinnedBytes > 0)
   }
 
   get pinnedBytes(): number {
@@ -111,8 +121,10 @@ export class StateViews {
     const view = new HeldView(this.openView(), reader, this.volume)
     this.held = [...this.held.filter(({ isHeld }) => isHeld), view]
     // Views of the same commit share a transaction. Followers share one snapshot, which must not wait for clients.
-    const commits = new Set(this.held.map(({ transaction }) => transaction)).size
-    if (reader === "follower" || commits <= maxViewedCommits) return view
+    const commits = [...new Set(this.held.map(({ transaction }) => transaction))]
+    const older = new Set(commits.slice(0, -recentCommits))
+    for (const held of this.held) if (older.has(held.transaction)) held.isRecent = false
+    if (reader === "follower" || commits.length <= maxViewedCommits) return view
     view.release()
     throw new Error("too many copies are in progress; try again later")
   }

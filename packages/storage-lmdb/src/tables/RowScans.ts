@@ -3,6 +3,7 @@ import type { Entry, Key, KeyCount, Revision, Scan } from "@distkv/core"
 import type { RangeOptions } from "lmdb"
 import { reading } from "../io/Failure.ts"
 import { rangeOfScan } from "../lmdb/ScanRange.ts"
+import { uncopied } from "../lmdb/UncopiedRanges.ts"
 import type { ViewOptions } from "./HistoryReader.ts"
 import { decodeRowUnsafe, readCreateRevisionUnsafe } from "./StateRows.ts"
 import type { StateTables } from "./StateTables.ts"
@@ -19,7 +20,7 @@ export function* scanRows(tables: StateTables, view: ViewOptions, scan: Scan): G
   const range = rangeOfScan(scan)
   if (range === null) return
   const findValue = scan.keysOnly ? null : tables.finder(view)
-  const rows = reading(doing, () => tables.kv.getRange({ ...range, ...view })[Symbol.iterator]())
+  const rows = reading(doing, () => uncopied(tables.kv).getRange({ ...range, ...view })[Symbol.iterator]())
   try {
     while (true) {
       const entry = reading(doing, () => {
@@ -68,7 +69,7 @@ export const countCreated = (
     const doubtful: Array<Key> = []
     let count = 0
     let passed = 0
-    for (const { key, value } of kv.getRange({ ...range, ...view })) {
+    for (const { key, value } of uncopied(kv).getRange({ ...range, ...view })) {
       if (passed++ === most) return { count, doubtful, next: key.toString() as Key }
       const created = readCreateRevisionUnsafe(key, value)
       if (created <= createdBy) count++

@@ -3,7 +3,7 @@ import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect } from "effect"
 import { crc32 } from "node:zlib"
 import { temporaryDirectory } from "../directories.ts"
-import { listTemporary, MiB, openVolume } from "./volumes.ts"
+import { listTemporary, makeViewsOld, MiB, openVolume, waitUntil } from "./volumes.ts"
 
 const row = new Uint8Array(40).fill(200)
 const everything = { from: null, to: null, prefix: null, reverse: false, keysOnly: false }
@@ -117,9 +117,12 @@ describe("an outgoing snapshot", () => {
 // fails-with: files-never-give-way
 it.live("the copy of a range gives its space to writes", () =>
   Effect.gen(function*() {
-    const { state, write } = yield* openVolume(14)
+    const { log, state, write } = yield* openVolume(14)
     yield* write(5, "a")
     const copy = (yield* state.past!.copy(everything))!
+    const countViews = makeViewsOld()
+    yield* log.spaceLeft
+    yield* waitUntil(() => countViews() === 0)
     while ((yield* copy.next) !== null);
     assert.isAbove(yield* write(10, "b"), 0)
     assert.include((yield* Effect.flip(copy.reread!())).message, "writes needed the space")

@@ -1,10 +1,12 @@
 /** Stores on a volume whose free space is its size less the files in the directory. */
 import { emptyMembership, logStart } from "@distkv/core"
 import { PastScript } from "@distkv/simulator/internal"
+import { onTestFinished, vi } from "@effect/vitest"
 import { Effect } from "effect"
 import { readdirSync, statSync } from "node:fs"
 import { join } from "node:path"
 import { Disk, realDisk } from "../../src/io/Disk.ts"
+import { HeldView } from "../../src/snapshots/StateViews.ts"
 import { openDirectory, someIdentity, temporaryDirectory } from "../directories.ts"
 
 export const MiB: number = 1024 * 1024
@@ -12,6 +14,16 @@ const reserveBytes = 64 * MiB
 
 export const listTemporary = (directory: string): ReadonlyArray<string> =>
   readdirSync(directory).filter((name) => name.includes(".snapshot"))
+
+export const waitUntil = (holds: () => boolean): Effect.Effect<unknown> =>
+  Effect.promise(() => vi.waitUntil(holds, { timeout: 20_000, interval: 5 }))
+
+/** Makes each copy of this test move to a file at the next commit or measurement. Returns a count of their views. */
+export const makeViewsOld = (): () => number => {
+  const isOld = vi.spyOn(HeldView.prototype, "isOld", "get").mockReturnValue(true)
+  onTestFinished(() => isOld.mockRestore())
+  return () => new Set((isOld.mock.contexts as Array<HeldView>).filter(({ isHeld }) => isHeld)).size
+}
 
 /** `roomMiB` is the size above the reserve. */
 export const openVolume = Effect.fnUntraced(function*(roomMiB: number, place?: string) {

@@ -4,16 +4,16 @@ import type { DirectCalls } from "../../DirectCalls.ts"
 import type { DistKv, EntriesOptions, Status } from "../../DistKv.ts"
 import type { Compacted, ReadError, Shutdown } from "../../DistKvError.ts"
 import { expectCloseByService } from "../../ExpectClose.ts"
-import type { RangeCopy } from "../../RangeCopy.ts"
 import type { CallDurations } from "../Durations.ts"
 import type { NestedCall } from "../NestedTxns.ts"
+import type { ServedCopy } from "../RangeCopies.ts"
 import type { InstantReads } from "./InstantReads.ts"
 import type { Replacement } from "./Replacement.ts"
 
 /** The calls of a backend that return an Effect, a stream or a feed. */
 export interface ServerCalls extends Pick<DirectCalls, "feed" | "keepAlive" | "watch"> {
-  /** `DistKv.entries` together with the revision of the entries. */
-  readonly copy: (options: EntriesOptions) => Effect.Effect<RangeCopy, ReadError | Compacted, Scope.Scope>
+  /** `DistKv.entries` together with the revision of the entries. Copy a value before keeping or changing it. */
+  readonly copy: (options: EntriesOptions) => Effect.Effect<ServedCopy, ReadError | Compacted, Scope.Scope>
   /** `DistKv.status` with the fields that only the leader knows, if the leader answers within a short time. */
   readonly status: Effect.Effect<Status, Shutdown>
 }

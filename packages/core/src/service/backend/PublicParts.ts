@@ -1,9 +1,10 @@
 /** The parts of a backend that are public, each as a function of the service. */
-import type { Effect, Scope } from "effect"
+import { Effect, type Scope } from "effect"
 import type { DirectCalls } from "../../DirectCalls.ts"
 import type { DistKv, EntriesOptions, Status } from "../../DistKv.ts"
 import type { Compacted, ReadError, Shutdown } from "../../DistKvError.ts"
 import type { RangeCopy } from "../../RangeCopy.ts"
+import { withOwnValues } from "../RangeCopies.ts"
 import { serverCalls } from "./Fallback.ts"
 import { findNodeCalls } from "./NodeCalls.ts"
 
@@ -21,4 +22,5 @@ export const clusterStatus = (service: DistKv["Service"]): Effect.Effect<Status,
 export const copyRange = (
   service: DistKv["Service"],
   options: EntriesOptions
-): Effect.Effect<RangeCopy, ReadError | Compacted, Scope.Scope> => serverCalls(service).copy(options)
+): Effect.Effect<RangeCopy, ReadError | Compacted, Scope.Scope> =>
+  Effect.map(serverCalls(service).copy(options), withOwnValues)

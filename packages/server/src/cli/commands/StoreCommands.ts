@@ -139,8 +139,7 @@ export const deleteCommand = Command.make("delete", {
       ? yield* store.delete(flags.key ?? "", { ifRevision: flags.ifRevision, timeout: flags.timeout })
       : yield* withProgress({ isLogged: !(yield* Json) }, (show) =>
         deleteAll(store, { ...range, timeout: flags.timeout }, (done, isWaiting) =>
-          show(describeSteps("deleted", done, "key", isWaiting)))
-      )
+          show(describeSteps("deleted", done, "key", isWaiting))))
     if (yield* Json) {
       return yield* printJson({ revision: String(revision), deleted })
     }
@@ -174,9 +173,9 @@ export const listCommand = Command.make("list", {
         ? printJson({ revision: String(counted.revision), count: counted.count })
         : printLine(String(counted.count))
     }
-    const print = (entry: Entry) => json ? printJson(entryJson(entry)) : printLine(entryLine(entry, flags.keysOnly))
+    const toLine = (entry: Entry): string => json ? JSON.stringify(entryJson(entry)) : entryLine(entry, flags.keysOnly)
     const entries = yield* listEntries(endpoints, { ...flags, prefix }, limit)
-    yield* whileOutputIsOpen(Stream.runForEach(entries, print))
+    yield* whileOutputIsOpen(Stream.runForEachArray(entries, (some) => printLine(some.map(toLine).join("\n"))))
   })).pipe(Command.withDescription("Print keys and values in key order, one entry per line, all as of the same moment"))
 
 const revision = SettingText.wholeFrom(0)

@@ -21,6 +21,7 @@ import { UsageError } from "./run/Options.ts"
 import { service } from "./service/service.ts"
 import { shared } from "./shared/killOwners.ts"
 import { shop } from "./shop/shop.ts"
+import { size } from "./size/size.ts"
 
 const commands = new Map([
   ["mixed", mixed],
@@ -37,6 +38,7 @@ const commands = new Map([
   ["shared", shared],
   ["client", client],
   ["disks", disks],
+  ["size", size],
   ["shop", shop],
   ["service", service],
   ["access", access],

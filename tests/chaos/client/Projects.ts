@@ -45,6 +45,13 @@ export const installTarball = (
   return { directory, program: realpathSync(join(directory, "node_modules", ".bin", "distkv")), load: "load.ts" }
 }
 
+/** Uses the packages that another project has installed, and leaves that project as it is. */
+export const linkProject = (directory: string, installed: string, programs: string): Project => {
+  createProject(directory, programs)
+  symlinkSync(join(installed, "node_modules"), join(directory, "node_modules"))
+  return { directory, program: realpathSync(join(directory, "node_modules", ".bin", "distkv")), load: "load.ts" }
+}
+
 /** A release from the git history. It runs from its sources. In 0.1.0, the client was in the package of the server. */
 export const installRelease = (directory: string, version: string): Project => {
   const { program, root } = checkOut(version)

@@ -5,7 +5,7 @@ import { join } from "node:path"
 import type { ChaosNode } from "../cluster/ChaosNode.ts"
 
 /** Mounts ext4 on a loop device, which the kernel removes with the sandbox. */
-const mountImage = (image: string, directory: string, mebibytes: number): void => {
+export const mountImage = (image: string, directory: string, mebibytes: number): void => {
   mkdirSync(directory, { recursive: true })
   system("mkfs.ext4", "-q", "-b", "4096", "-E", "lazy_journal_init=1", image, `${mebibytes}m`)
   system("mount", "-n", "-o", "loop,noinit_itable", image, directory)
@@ -38,11 +38,14 @@ const findDevice = (directory: string): string => {
   return device
 }
 
+type Limited = Pick<ChaosNode, "directory" | "process">
 type Limit = readonly [file: string, text: string]
 
 /** Moves a running node into a new cgroup, of version 1 if the machine has that. The returned function undoes it. */
-const limit = (node: ChaosNode, controller: string, legacy: Limit, unified: Limit): () => void => {
+const limit = (node: Limited, controller: string, legacy: ReadonlyArray<Limit>, unified?: Limit): () => void => {
   const isLegacy = existsSync(`/sys/fs/cgroup/${controller}/cgroup.procs`)
+  const limits = isLegacy ? legacy : unified && [unified]
+  if (limits === undefined) throw new Error(`this scenario needs the cgroup controller ${controller} of version 1`)
   const own = new RegExp(isLegacy ? `^\\d+:[^:]*\\b${controller}\\b[^:]*:(.*)$` : "^0::(.*)$", "m")
   const path = own.exec(readFileSync("/proc/self/cgroup", "utf8"))![1]!
   const parent = join("/sys/fs/cgroup", isLegacy ? controller : "", path)
@@ -54,8 +57,7 @@ const limit = (node: ChaosNode, controller: string, legacy: Limit, unified: Limi
     }
     rmdirSync(group)
   })
-  const [file, text] = isLegacy ? legacy : unified
-  writeFileSync(join(group, file), text)
+  for (const [file, text] of limits) writeFileSync(join(group, file), text)
   writeFileSync(join(group, "cgroup.procs"), String(pidOf(node.process!)))
   return undo
 }
@@ -63,8 +65,14 @@ const limit = (node: ChaosNode, controller: string, legacy: Limit, unified: Limi
 export const limitWrites = (node: ChaosNode, perSecond: number): () => void => {
   const device = findDevice(node.directory)
   const legacy: Limit = ["blkio.throttle.write_iops_device", `${device} ${perSecond}`]
-  return limit(node, "blkio", legacy, ["io.max", `${device} wiops=${perSecond}`])
+  return limit(node, "blkio", [legacy], ["io.max", `${device} wiops=${perSecond}`])
+}
+
+/** Limits reads and writes, each to this rate. It needs version 1, in which the node also stays in its memory cgroup. */
+export const limitOperations = (node: Limited, perSecond: number): () => void => {
+  const text = `${findDevice(node.directory)} ${perSecond}`
+  return limit(node, "blkio", [["blkio.throttle.read_iops_device", text], ["blkio.throttle.write_iops_device", text]])
 }
 
 export const limitCpu = (node: ChaosNode, cores: number): () => void =>
-  limit(node, "cpu", ["cpu.cfs_quota_us", `${cores * 100_000}`], ["cpu.max", `${cores * 100_000} 100000`])
+  limit(node, "cpu", [["cpu.cfs_quota_us", `${cores * 100_000}`]], ["cpu.max", `${cores * 100_000} 100000`])

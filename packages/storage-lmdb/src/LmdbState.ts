@@ -184,10 +184,10 @@ export class LmdbState {
       bytesAfterUnsafe: (revision) => this.pastRows.bytesAfter(past(), revision),
       copy: (scan) => this.outgoing.copy(scan, null),
       copyAt: (scan, at) => this.outgoing.copy(scan, at),
-      countUnsafe: (scan, most, createdBy) =>
+      countUnsafe: (scan, most, createdBy, maxWaitMs = Infinity) =>
         createdBy === null
-          ? countKeys(this.tables, this.view, scan, most)
-          : countCreated(this.tables, this.view, scan, most, createdBy, past().lastRebirth)
+          ? countKeys(this.tables, this.view, scan, { most, maxWaitMs })
+          : countCreated(this.tables, this.view, scan, { most, maxWaitMs }, createdBy, past().lastRebirth)
     }
   }
 

@@ -11,6 +11,7 @@ import type { RangeCopy } from "../RangeCopy.ts"
 import type { Checked } from "../requests/Checks.ts"
 import type { Page } from "../requests/Page.ts"
 import { owned } from "../requests/Values.ts"
+import { turnWork } from "../store/keys/Work.ts"
 import { checkpointWith, checkRunning, readSnapshot, runCopyStep } from "./Backup.ts"
 import type { Share } from "./Share.ts"
 import { readTimes, withTime } from "./TimeLeft.ts"
@@ -116,6 +117,23 @@ const scanAfter = ({ after, scan }: Page): Scan => {
 
 const noCheckpoint = (): StorageFailed => new StorageFailed({ message: "there is no checkpoint to copy" })
 
+/** Each time to live may have to be read from the disk, so this pauses when it has waited for a turn's length. */
+const addTimes = Effect.fnUntraced(function*(node: RaftNode, entries: ReadonlyArray<Entry>) {
+  const { machine } = node.state
+  const shown: Array<Entry> = []
+  while (true) {
+    yield* checkRunning(node)
+    yield* readTimes(node, () => {
+      const pauseAt = machine.diskWork + turnWork
+      while (shown.length < entries.length && machine.diskWork < pauseAt) {
+        shown.push(withTime(node, entries[shown.length]!))
+      }
+    })
+    if (shown.length === entries.length) return shown
+    yield* Effect.yieldNow
+  }
+})
+
 /** `pages` has the same entries, for a copy that can be read only once. */
 const streamCopy = (node: RaftNode, copy: EntryCopy, pages: RangeCopy["entries"]): RangeCopy["entries"] => {
   let runs = 0
@@ -127,9 +145,7 @@ const streamCopy = (node: RaftNode, copy: EntryCopy, pages: RangeCopy["entries"]
         yield* checkRunning(node)
         const entries = yield* runCopyStep(node, next)
         if (entries === null) return [[], Option.none<null>()] as const
-        yield* checkRunning(node)
-        const shown = yield* readTimes(node, () => entries.map((entry) => withTime(node, entry)))
-        return [shown, Option.some(null)] as const
+        return [yield* addTimes(node, entries), Option.some(null)] as const
       }))
   })
 }

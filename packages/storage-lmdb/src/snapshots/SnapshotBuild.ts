@@ -92,7 +92,9 @@ const openPastRows = ({ tables, transaction }: View): PastRows => {
 
 const addEntriesUnsafe = ({ turns, view: { tables, transaction }, writer }: Work, after: Buffer | null) => {
   const findValue = tables.finder({ transaction })
-  for (const { key, value } of uncopied(tables.kv).getRange({ ...startAfter(after), transaction })) {
+  for (
+    const { key, value } of tables.readAhead.scan(uncopied(tables.kv).getRange({ ...startAfter(after), transaction }))
+  ) {
     const entry = decodeRowUnsafe(key.toString() as Key, key, value, value.length, findValue)
     writer.add({ _tag: "Entry", entry })
     if (turns.isOverNow()) return key
@@ -104,7 +106,7 @@ const addEventsUnsafe = (work: Work, after: Buffer | null) => {
   const { header, past, turns, view: { tables, transaction }, writer } = work
   const findValue = tables.finder({ transaction })
   const rest = after !== null && work.nextEvent !== null ? { start: after } : startAfter(after)
-  for (const { key, value } of tables.history.getRange({ ...rest, transaction })) {
+  for (const { key, value } of tables.readAhead.scan(tables.history.getRange({ ...rest, transaction }))) {
     const block = new HistoryBlock(key, value)
     const first = work.nextEvent ?? block.seekRevision(header.compactRevision + 1)
     work.nextEvent = null
@@ -131,7 +133,7 @@ const addEventsUnsafe = (work: Work, after: Buffer | null) => {
 }
 
 const addSessionsUnsafe = ({ turns, view: { tables, transaction }, writer }: Work, after: Buffer | null) => {
-  for (const { key, value } of tables.sessions.getRange({ ...startAfter(after), transaction })) {
+  for (const { key, value } of tables.readAhead.scan(tables.sessions.getRange({ ...startAfter(after), transaction }))) {
     writer.add({ _tag: "Session", row: sessionRowUnsafe(key, value) })
     if (turns.isOverNow()) return key
   }

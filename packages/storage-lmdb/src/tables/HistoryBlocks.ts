@@ -38,7 +38,8 @@ export const eventHeaderBytes = 24
 export const metadataBytes = 32
 export const entryHeaderBytes = metadataBytes + 4
 export const checksumBytes = 4
-const blockBytes = 32 * 1024
+/** With the header that LMDB puts before it, a full block takes eight pages and not nine. */
+const blockBytes = 32 * 1024 - 32
 /**
  * Maximum total size of the large values that one block refers to: reading a block reads all of them in the same turn.
  */

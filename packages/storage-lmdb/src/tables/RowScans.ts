@@ -1,6 +1,7 @@
 /** Scans and counts of the sub-database `kv`. All of them throw `StorageFailed`. */
 import type { Entry, Key, KeyCount, Revision, Scan } from "@distkv/core"
 import type { RangeOptions } from "lmdb"
+import { readDiskWaitMs, timeRead } from "../io/DiskWaits.ts"
 import { reading } from "../io/Failure.ts"
 import { rangeOfScan } from "../lmdb/ScanRange.ts"
 import { uncopied } from "../lmdb/UncopiedRanges.ts"
@@ -12,6 +13,14 @@ const doing = "the state cannot be read"
 
 /** The keys that a count skips first. LMDB skips beyond the end of a range, so short ranges need short steps. */
 const firstStep = 128
+/** The most keys that a count skips at once, since every third one may be on a page that is not cached. */
+const maxStep = 512
+
+/** A count ends after so many keys, or once it has waited so long for the disk. */
+export interface CountLimits {
+  readonly most: number
+  readonly maxWaitMs: number
+}
 
 const noKeys: KeyCount = { count: 0, doubtful: [], next: null }
 
@@ -20,7 +29,10 @@ export function* scanRows(tables: StateTables, view: ViewOptions, scan: Scan): G
   const range = rangeOfScan(scan)
   if (range === null) return
   const findValue = scan.keysOnly ? null : tables.finder(view)
-  const rows = reading(doing, () => uncopied(tables.kv).getRange({ ...range, ...view })[Symbol.iterator]())
+  const rows = reading(
+    doing,
+    () => tables.readAhead.scan(uncopied(tables.kv).getRange({ ...range, ...view }))[Symbol.iterator]()
+  )
   try {
     while (true) {
       const entry = reading(doing, () => {
@@ -38,17 +50,23 @@ export function* scanRows(tables: StateTables, view: ViewOptions, scan: Scan): G
 }
 
 /** Counts the first `most` keys inside LMDB, which is about a hundred times as fast as reading their rows. */
-export const countKeys = ({ kv }: StateTables, view: ViewOptions, scan: Scan, most: number): KeyCount => {
+export const countKeys = (
+  { kv }: StateTables,
+  view: ViewOptions,
+  scan: Scan,
+  { maxWaitMs, most }: CountLimits
+): KeyCount => {
   const range = rangeOfScan(scan)
   if (range === null) return noKeys
   return reading(doing, () => {
+    const pauseAt = readDiskWaitMs() + maxWaitMs
     let rest: RangeOptions = { ...range, ...view }
     for (let count = 0;;) {
-      const offset = Math.min(most - count, Math.max(firstStep, count))
-      const [start] = kv.getKeys({ ...rest, offset, limit: 1 })
+      const offset = Math.min(most - count, Math.max(firstStep, count), maxStep)
+      const [start] = timeRead(() => [...kv.getKeys({ ...rest, offset, limit: 1 })])
       if (start === undefined) return { ...noKeys, count: count + kv.getKeysCount(rest) }
       count += offset
-      if (count === most) return { ...noKeys, count, next: start.toString() as Key }
+      if (count === most || readDiskWaitMs() > pauseAt) return { ...noKeys, count, next: start.toString() as Key }
       rest = { ...rest, start }
     }
   })
@@ -59,7 +77,7 @@ export const countCreated = (
   { kv }: StateTables,
   view: ViewOptions,
   scan: Scan,
-  most: number,
+  { maxWaitMs, most }: CountLimits,
   createdBy: Revision,
   lastRebirth: Revision
 ): KeyCount => {
@@ -68,9 +86,11 @@ export const countCreated = (
   return reading(doing, () => {
     const doubtful: Array<Key> = []
     let count = 0
+    const pauseAt = performance.now() + maxWaitMs
     let passed = 0
     for (const { key, value } of uncopied(kv).getRange({ ...range, ...view })) {
-      if (passed++ === most) return { count, doubtful, next: key.toString() as Key }
+      const isLate = passed % 32 === 31 && performance.now() > pauseAt
+      if (passed++ === most || isLate) return { count, doubtful, next: key.toString() as Key }
       const created = readCreateRevisionUnsafe(key, value)
       if (created <= createdBy) count++
       else if (created <= lastRebirth) doubtful.push(key.toString() as Key)

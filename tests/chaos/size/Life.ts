@@ -18,7 +18,7 @@ import {
   type StoreNode
 } from "./Deployment.ts"
 import { figures, phase } from "./Phases.ts"
-import { ask } from "./Processes.ts"
+import { ask, takeUsage } from "./Processes.ts"
 import { nowMs, type Records } from "./programs/Records.ts"
 
 /** Below this size, the log may still have all that a new node needs. */
@@ -116,6 +116,8 @@ const restore = async (deployment: Deployment, records: Records): Promise<void> 
   await stopAll(deployment)
   for (const { directory } of deployment.nodes) rmSync(directory, { recursive: true })
   deployment.nodes = [node]
+  // The last samples of the stopped node must not count as those of the restore.
+  takeUsage()
   const args = ["restore", backupOf(deployment), "--data-dir", node.directory, "--raft", node.raft]
   await phase(deployment, "restore", () => runCommand(deployment, args, node))
   await phase(deployment, "start of the restored node", () => startAll(deployment), { elects: true })

@@ -68,7 +68,7 @@ export const limitWrites = (node: ChaosNode, perSecond: number): () => void => {
   return limit(node, "blkio", [legacy], ["io.max", `${device} wiops=${perSecond}`])
 }
 
-/** Limits reads and writes, each to this rate. It needs version 1, in which the node also stays in its memory cgroup. */
+/** Limits reads and writes, each to this rate. It needs version 1, where the node stays in its memory cgroup. */
 export const limitOperations = (node: Limited, perSecond: number): () => void => {
   const text = `${findDevice(node.directory)} ${perSecond}`
   return limit(node, "blkio", [["blkio.throttle.read_iops_device", text], ["blkio.throttle.write_iops_device", text]])

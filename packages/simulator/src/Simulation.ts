@@ -27,13 +27,12 @@ import { textOf } from "./invariants/state/AppliedHistory.ts"
 import { SideLoads } from "./SideLoads.ts"
 import { clockRates, firstVersionOf, isQuiet, isSlow, type SimPlan, tokenOf } from "./SimPlan.ts"
 import { SimulationFailed } from "./SimulationFailed.ts"
-import { mixStores } from "./world/FirstReleaseStores.ts"
 import { calmNetwork } from "./world/NetworkFaults.ts"
 import { makePrng } from "./world/Prng.ts"
 import { SimCluster } from "./world/SimCluster.ts"
-import { drawMemories } from "./world/SimMemory.ts"
 import type { SimNode } from "./world/SimNode.ts"
 import type { Violation } from "./world/SimWorld.ts"
+import { varyStores } from "./world/VariedStores.ts"
 
 /** The report of a run. */
 export interface SimReport {
@@ -118,8 +117,7 @@ class Simulation {
       }
     })
     this.side = new SideLoads(this.cluster, plan, () => this.isLoaded && this.isFounded, () => ++this.serial)
-    mixStores(makePrng(plan.seed).fork("stores"), this.cluster.nodes.values())
-    drawMemories(makePrng(plan.seed).fork("memory"), Array.from(this.cluster.nodes.values(), ({ disk }) => disk.memory))
+    varyStores(plan.seed, [...this.cluster.nodes.values()])
     for (const node of this.cluster.nodes.values()) this.startClients(node)
     this.adversary = new Adversary(this.cluster, plan, {
       onStart: (node) => this.startClients(node),

@@ -106,7 +106,7 @@ it("the end of a checkpoint does not make scans pass the newer deletions again",
   for (let i = 0; i < count; i++) queue.put(i)
   queue.freeze()
   for (let i = 0; i < count - 1; i++) queue.remove(i)
-  queue.read(1, {})
+  assert.lengthOf(queue.read(1, {}), 1)
   queue.thaw()
   queue.expectCheapHead(false, [nameKey(count - 1)])
 })

@@ -1,6 +1,5 @@
 /** The memory of a simulated machine: the bound of its checkpoints, and a page cache that each start finds empty. */
 import type { Entry, Scan, StateStore } from "@distkv/core"
-import type { Prng } from "./Prng.ts"
 import type { SimHost } from "./SimHost.ts"
 
 export class SimMemory {
@@ -37,14 +36,5 @@ export class SimMemory {
       },
       expiry: expiry && { ...expiry, findUnsafe: (key, at) => read(`\0${key}`, expiry.findUnsafe(key, at)) }
     }
-  }
-}
-
-/** In some runs, each machine gets a small bound of its own, and in some a small cache. */
-export const drawMemories = (random: Prng, memories: ReadonlyArray<SimMemory>): void => {
-  const [isBounded, isCold] = [random.chance(0.3), random.chance(0.3)]
-  for (const memory of memories) {
-    if (isBounded) memory.checkpointBytes = random.pick([32, 64, 256]) * 1024
-    if (isCold) Object.assign(memory, { missMs: random.pick([1, 10, 60]), cachedRows: 3, blocks: false })
   }
 }

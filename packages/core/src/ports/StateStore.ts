@@ -172,6 +172,11 @@ export interface EntryCopy {
   readonly next: Effect.Effect<ReadonlyArray<Entry> | null, SnapshotUnwritten | StorageFailed>
   /** Returns another `next`, which begins at the first entry. Without it, a second reader reads the past in pages. */
   readonly reread?: (() => EntryCopy["next"]) | undefined
+  /**
+   * As `reread`, for a reader that only measures most of the range. Once values of more than `wantedBytes` have been
+   * given, an entry may have an empty value, and the true length in a field `valueBytes`.
+   */
+  readonly measure?: ((wantedBytes: number) => EntryCopy["next"]) | undefined
 }
 
 /** The result of counting the first keys of a range. */

@@ -25,6 +25,8 @@ export type ReadPage = (
 export interface ServedCopy extends RangeCopy {
   /** Unless this is set, the values may be the store's own, or share a buffer. */
   readonly ownsValues?: true
+  /** The entries of `EntryCopy.measure`, if the store has that. */
+  readonly measure?: ((wantedBytes: number) => RangeCopy["entries"]) | undefined
 }
 
 /** For callers, who may keep or change a value. A server only encodes it, and saves this copy. */
@@ -59,13 +61,13 @@ export const copyPages = Effect.fnUntraced(function*(
     if (share !== undefined) yield* share.holdCopy(deadline - clock())
     if (at === null || !machine.isSaved(at)) yield* checkpointWith(node, first, deadline - clock())
   })
-  if (at !== null) return { revision: at, entries: yield* copyPast(node, page, at, prepare, readPage) }
+  if (at !== null) return yield* copyPast(node, page, at, prepare, readPage)
   yield* prepare
   const { past } = node.stateStore
   if (past === undefined) return yield* copyFromSnapshot(node, scanAfter(page))
   const copy = yield* runCopyStep(node, past.copy(scanAfter(page)))
   if (copy === null) return yield* noCheckpoint()
-  return { revision: copy.revision, entries: streamCopyOrPages(node, copy, page, readPage) }
+  return serveCopy(node, copy, page, readPage)
 })
 
 /** Pages need no disk space and no checkpoint, so they take over if the copy cannot begin. */
@@ -75,16 +77,27 @@ const copyPast = Effect.fnUntraced(function*(
   at: Revision,
   prepare: Effect.Effect<void, ReadError, Scope.Scope>,
   readPage: ReadPage
-): Effect.fn.Return<RangeCopy["entries"], ReadError, Scope.Scope> {
+): Effect.fn.Return<ServedCopy, ReadError, Scope.Scope> {
   const { past } = node.stateStore
   const copy = past?.copyAt === undefined ? null : yield* prepare.pipe(
     Effect.andThen(runCopyStep(node, past.copyAt(scanAfter(page), at))),
     Effect.catchTag(["Overloaded", "DeadlineExceeded"], () => Effect.succeed(null))
   )
-  return copy === null ? streamPages(page, at, readPage) : streamCopyOrPages(node, copy, page, readPage)
+  return copy === null
+    ? { revision: at, entries: streamPages(page, at, readPage) }
+    : serveCopy(node, copy, page, readPage)
 })
 
-/** If the disk has no room for the whole copy, pages continue after its last entry. */
+const serveCopy = (node: RaftNode, copy: EntryCopy, page: Page, readPage: ReadPage): ServedCopy => {
+  const { measure, revision } = copy
+  return {
+    revision,
+    entries: streamCopyOrPages(node, copy, page, readPage),
+    measure: measure && ((bytes) => streamCopyOrPages(node, { revision, next: measure(bytes) }, page, readPage))
+  }
+}
+
+/** If writes need the disk space of the copy, pages continue after its last entry. */
 const streamCopyOrPages = (node: RaftNode, copy: EntryCopy, page: Page, readPage: ReadPage): RangeCopy["entries"] => {
   const at = copy.revision
   const copied = streamCopy(node, copy, streamPages(page, at, readPage))

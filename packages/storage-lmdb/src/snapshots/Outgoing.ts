@@ -84,8 +84,8 @@ export class Outgoing {
       const copy = new StreamedCopy(view, { scan, at: at === meta.revision ? null : at }, lane, this.volume)
       // The next start removes a file that is left.
       yield* Effect.addFinalizer(() => Effect.ignore(Effect.tryPromise(() => copy.close())))
-      const reread = (): EntryCopy["next"] => Effect.tryPromise({ try: copy.read(), catch: failed })
-      return { revision: at ?? meta.revision, next: reread(), reread }
+      const read = (bytes: number): EntryCopy["next"] => Effect.tryPromise({ try: copy.read(bytes), catch: failed })
+      return { revision: at ?? meta.revision, next: read(Infinity), reread: () => read(Infinity), measure: read }
     })
   }
 

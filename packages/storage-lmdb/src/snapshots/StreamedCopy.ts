@@ -42,8 +42,8 @@ export class StreamedCopy {
     view.onReview = () => this.considerFile()
   }
 
-  /** Begins to read at the first entry. The function returns the next entries, or null after the last one. */
-  read(): () => Promise<ReadonlyArray<Entry> | null> {
+  /** Begins as `EntryCopy.measure` does. The function returns the next entries, or null after the last one. */
+  read(wantedBytes: number): () => Promise<ReadonlyArray<Entry> | null> {
     const turns = new Turns()
     let take: TakePiece | undefined
     let given = 0
@@ -54,7 +54,7 @@ export class StreamedCopy {
       if (this.damage !== null) throw this.damage
       if (this.file !== null) return null
       this.view.noteProgress()
-      take ??= openRange(this.view, this.range)
+      take ??= openRange(this.view, this.range, wantedBytes)
       return take(turns)
     }
     return async () => {

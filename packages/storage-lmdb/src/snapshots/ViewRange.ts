@@ -25,13 +25,15 @@ export interface Piece {
 /** Throws if a row is damaged or the view is gone, so that a part of the range never appears complete. */
 export type TakePiece = (turns: Turns) => Piece
 
-export const openRange = (held: HeldView, { at, scan }: ViewRange): TakePiece => {
+/** `wantedBytes` is that of `EntryCopy.measure`. */
+export const openRange = (held: HeldView, { at, scan }: ViewRange, wantedBytes = Infinity): TakePiece => {
   const { past, tables, transaction } = held.use()
   const view = { transaction }
   const rows = new PastRows(tables, () => view)
+  let givenBytes = 0
   const take = readStoredRange(
     {
-      scanUnsafe: (rest) => scanRows(tables, view, rest),
+      scanUnsafe: (rest) => scanRows(tables, view, rest, givenBytes > wantedBytes),
       deletedUnsafe: (rest) => rows.deleted(rest),
       entryAtUnsafe: (...search) => rows.entryAt(past!, ...search)
     },
@@ -44,6 +46,7 @@ export const openRange = (held: HeldView, { at, scan }: ViewRange): TakePiece =>
     let bytes = 0
     const add = (entry: Entry): boolean => {
       entries.push(entry)
+      givenBytes += entry.value.length
       bytes += sizeOfRowInline(entry.key.length, entry)
       return bytes < pieceBytes
     }

@@ -6,7 +6,7 @@ import { reading } from "../io/Failure.ts"
 import { rangeOfScan } from "../lmdb/ScanRange.ts"
 import { uncopied } from "../lmdb/UncopiedRanges.ts"
 import type { ViewOptions } from "./HistoryReader.ts"
-import { decodeRowUnsafe, readCreateRevisionUnsafe } from "./StateRows.ts"
+import { decodeRowUnsafe, readCreateRevisionUnsafe, valueLengthOfRow } from "./StateRows.ts"
 import type { StateTables } from "./StateTables.ts"
 
 const doing = "the state cannot be read"
@@ -24,11 +24,16 @@ export interface CountLimits {
 
 const noKeys: KeyCount = { count: 0, doubtful: [], next: null }
 
-/** As `scanUnsafe` of the store. */
-export function* scanRows(tables: StateTables, view: ViewOptions, scan: Scan): Generator<Entry, void, undefined> {
+/** As `scanUnsafe` of the store. With `lengthsOnly`, an entry has `valueBytes` instead of its value. */
+export function* scanRows(
+  tables: StateTables,
+  view: ViewOptions,
+  scan: Scan,
+  lengthsOnly = false
+): Generator<Entry, void, undefined> {
   const range = rangeOfScan(scan)
   if (range === null) return
-  const findValue = scan.keysOnly ? null : tables.finder(view)
+  const findValue = scan.keysOnly || lengthsOnly ? null : tables.finder(view)
   const rows = reading(
     doing,
     () => tables.readAhead.scan(uncopied(tables.kv).getRange({ ...range, ...view }))[Symbol.iterator]()
@@ -37,9 +42,10 @@ export function* scanRows(tables: StateTables, view: ViewOptions, scan: Scan): G
     while (true) {
       const entry = reading(doing, () => {
         const { done, value } = rows.next()
-        return done === true
-          ? null
-          : decodeRowUnsafe(value.key.toString() as Key, value.key, value.value, value.value.length, findValue)
+        if (done === true) return null
+        const { key, value: row } = value
+        const found = decodeRowUnsafe(key.toString() as Key, key, row, row.length, findValue)
+        return lengthsOnly ? Object.assign(found, { valueBytes: valueLengthOfRow(row, row.length) }) : found
       })
       if (entry === null) return
       yield entry

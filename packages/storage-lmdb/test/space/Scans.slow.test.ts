@@ -124,6 +124,20 @@ describe("a scan", () => {
       assert.deepStrictEqual([...first, ...yield* readRest(copy.next)], expected)
     }))
 
+  it.live("that only measures reads the wanted values, and then lengths", () =>
+    Effect.gen(function*() {
+      const { expected, past } = yield* openFilled()
+      const next = (yield* past.copy(everything))!.measure!(300_000)
+      const entries: Array<Entry & { readonly valueBytes?: number }> = []
+      for (let some = yield* next; some !== null; some = yield* next) entries.push(...some)
+      assert.deepStrictEqual(entries.slice(0, 300).map(toText), expected.slice(0, 300))
+      assert.lengthOf(entries.at(-1)!.value, 0)
+      assert.deepStrictEqual(
+        entries.map(({ value, valueBytes = value.length }) => valueBytes),
+        Object.values(valuesOf("a")).map((value) => Buffer.byteLength(value))
+      )
+    }))
+
   it.live("gets its rows in LMDB's own buffer", () =>
     Effect.gen(function*() {
       const { listViews, past } = yield* openFilled()

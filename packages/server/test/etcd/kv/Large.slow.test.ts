@@ -1,10 +1,12 @@
 import { DistKvLayer, MemoryLogStore, MemoryStateStore, MemoryTransport } from "@distkv/core"
+import { LmdbStorage } from "@distkv/storage-lmdb"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer } from "effect"
 import { once } from "node:events"
 import { connect } from "node:http2"
 import { decode } from "../../../src/etcd/wire/Decode.ts"
 import { frame, prefixBytes } from "../../../src/etcd/wire/Framing.ts"
+import { temporaryDirectory } from "../../process/TestNode.ts"
 import { type Etcd, type Message, onEtcd } from "../Etcd.ts"
 import { ask, compare, del, errors, expectAnswers, get, put, send, txn } from "./Requests.ts"
 
@@ -18,6 +20,11 @@ const node = DistKvLayer({
   limits: { valueBytes: maxValueBytes }
 })
   .pipe(Layer.provide([MemoryTransport.layerAlone, MemoryLogStore.layer, MemoryStateStore.layer]))
+
+const nodeOnDisk = DistKvLayer({ start: "bootstrap" }).pipe(Layer.provide([
+  MemoryTransport.layerAlone,
+  Layer.unwrap(Effect.map(temporaryDirectory, (directory) => LmdbStorage.layer({ directory })))
+]))
 
 const nameKey = (place: number): string => `k${String(place).padStart(5, "0")}`
 const nameKeys = (from: number, to: number): ReadonlyArray<string> =>
@@ -81,6 +88,25 @@ describe("large requests and responses of etcd's KV", () => {
       const deleted = yield* send(etcd, del("k", { range_end: nameKey(10_000), prev_kv: true }))
       expectEntries(deleted.prev_kvs, nameKeys(0, 10_000), 6)
     }, { node }), 120_000)
+
+  // fails-with: filtered-list-loses-values, kept-list-loses-values
+  it.live("a range on disk has all its values, although its first pass reads only some", () =>
+    onEtcd(function*(etcd) {
+      const [count, bytes] = [120, MiB / 16]
+      yield* fill(etcd, count, bytes)
+      const { modRevision } = yield* etcd.kv.get(nameKey(112))
+      const expectRange = (options: Message, keys: ReadonlyArray<string>) =>
+        Effect.map(send(etcd, get("k", { ...all, ...options })), ({ kvs }) => expectEntries(kvs, keys, bytes))
+      yield* expectRange({}, nameKeys(0, count))
+      yield* expectRange({ range_end: nameKey(79) }, nameKeys(0, 79))
+      yield* expectRange({ limit: 20_000 }, nameKeys(0, count))
+      yield* expectRange({ min_mod_revision: modRevision }, nameKeys(112, count))
+      yield* expectRange({ sort_target: 4, sort_order: 2, limit: 2 }, nameKeys(118, count).toReversed())
+      const { header } = yield* send(etcd, put(nameKey(110), "short"))
+      // A list of the present makes a checkpoint, so that the next one must read the history.
+      assert.lengthOf((yield* send(etcd, get("k", all))).kvs, count)
+      yield* expectRange({ revision: header.revision - 1 }, nameKeys(0, count))
+    }, { node: nodeOnDisk }), 120_000)
 
   it.live("a response may be larger than the memory for replies", () =>
     onEtcd(function*(etcd) {

@@ -52,9 +52,19 @@ const group = (entries: Arr.NonEmptyReadonlyArray<Entry>): Arr.NonEmptyArray<Arr
 const encodeStream = (field: Field, query: Query, entries: Entries): Stream.Stream<Uint8Array, Failure> =>
   Stream.map(Stream.rechunk(Stream.mapArray(entries, group), 1), (some) => encodeEntries(field, query, some))
 
+let zeros = new Uint8Array(0)
+
+/** Gives an entry whose value was not read one of the same length. */
+const withLength = (entry: Entry & { readonly valueBytes?: number }): Entry => {
+  const { valueBytes } = entry
+  if (valueBytes === undefined) return entry
+  if (zeros.length < valueBytes) zeros = new Uint8Array(2 * valueBytes)
+  return { ...entry, value: zeros.subarray(0, valueBytes) }
+}
+
 /** Both fields have tags of one byte. */
 const measureEntries = (query: Query, entries: ReadonlyArray<Entry>): number =>
-  measure("RangeResponse", { kvs: toKeyValues(query, entries) })
+  measure("RangeResponse", { kvs: toKeyValues(query, entries.map(withLength)) })
 
 type Opening = Effect.Effect<Source, Failure>
 
@@ -165,7 +175,7 @@ export class Lister {
 
 /** The first pass. `each` gets the entries that pass the filter, and returns the reason to give up, or null. */
 const scan = Effect.fnUntraced(function*(
-  { filter }: Query,
+  { filter, order }: Query,
   sources: ReadonlyArray<Opening>,
   each: (entries: ReadonlyArray<Entry>) => Failure | null
 ) {
@@ -174,7 +184,9 @@ const scan = Effect.fnUntraced(function*(
   for (const opening of sources) {
     const source = yield* opening
     let seen = 0
-    yield* Stream.runForEachArray(source.entries, (entries) => {
+    // If every value goes into the response, none after the first `keptBytes` is kept, and its length is enough.
+    const measured = filter === null && order === null ? source.measure?.(keptBytes) : undefined
+    yield* Stream.runForEachArray(measured ?? source.entries, (entries) => {
       const passed = filter === null ? entries : entries.filter(filter)
       seen += entries.length
       matching += passed.length

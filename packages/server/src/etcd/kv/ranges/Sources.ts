@@ -25,6 +25,8 @@ export interface Source {
   readonly entries: Entries
   /** The same entries for a second pass. */
   readonly again: Entries
+  /** A cheaper first pass, as in `EntryCopy.measure`. */
+  readonly measure?: ((wantedBytes: number) => Entries) | undefined
 }
 
 /** The limit of core's lists. */
@@ -146,6 +148,6 @@ export const openRange = (
     if (isWhole || (isPage(query) && query.limit <= maxPageEntries)) return Effect.succeed(pages)
     return Effect.map(call.backend.copy(toOptions(call, { ...part, at: revision }, query, "stale")), (copy): Source => {
       const entries = isPage(query) ? Stream.take(copy.entries, query.limit) : copy.entries
-      return { revision, count, isWhole, entries, again: entries }
+      return { revision, count, isWhole, entries, again: entries, measure: isPage(query) ? undefined : copy.measure }
     })
   })

@@ -1,4 +1,4 @@
-import { InvalidRequest } from "@distkv/core"
+import { DistKv, DistKvLayer, InvalidRequest, Overloaded } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Array as Arr, Effect, Layer } from "effect"
 import { KeyValueStore } from "effect/persistence"
@@ -106,3 +106,14 @@ describe.each(stores())("the KeyValueStore on $name", (nodes) => {
       }
     }))
 })
+
+it.live("clear waits out Overloaded", () =>
+  Effect.gen(function*() {
+    const kv = yield* DistKv
+    const refusals = [Effect.fail(new Overloaded({ message: "busy", retryAfterMs: 1 }))]
+    const busy: Kv = { ...kv, deleteRange: (range) => Effect.suspend(() => refusals.pop() ?? kv.deleteRange(range)) }
+    const store = yield* openOn(busy, "busy/")
+    yield* store.set("k", "")
+    yield* store.clear
+    assert.deepStrictEqual([yield* store.isEmpty, refusals], [true, []])
+  }).pipe(Effect.provide(DistKvLayer.memory)))

@@ -91,6 +91,23 @@ withStore("a schema may wait and use services, and its updates are still atomic"
   assert.deepStrictEqual(yield* numbers.get("b"), Option.some(1))
 })
 
+withStore("entries keep their order and are decoded once, whether they decode at once, wait or fail", function*(kv) {
+  const decoded: Array<number> = []
+  const decode = SchemaGetter.transformEffect((n: number) => {
+    decoded.push(n)
+    return n === 3 ? Effect.delay(Effect.succeed(n), 1) : Effect.succeed(n)
+  })
+  const Counted = Schema.Finite.pipe(Schema.decodeTo(Schema.Int, { decode, encode: SchemaGetter.passthrough() }))
+  const numbers = yield* Collection.make("n/", Counted)
+  yield* kv.setMany([1, 2, 3, 4, 4.5, 5].map((n) => [`n/${n}`, String(n)]))
+  for (const [from, expected] of [["1", [1, 2, 3, 4]], ["4", [4]]] as const) {
+    const seen: Array<number> = []
+    const read = Stream.runForEach(numbers.entries({ from }), ({ value }) => Effect.sync(() => seen.push(value)))
+    assert.match(yield* failure(read), /^DecodeFailed/)
+    assert.deepStrictEqual([seen, decoded.splice(0)], [[...expected], [...expected, 4.5]])
+  }
+})
+
 const Author = Context.Reference<string>("test/Author", { defaultValue: () => "nobody" })
 const Signed = Schema.String.pipe(Schema.decodeTo(Schema.String, {
   decode: SchemaGetter.passthrough(),

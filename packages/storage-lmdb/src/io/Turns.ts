@@ -28,7 +28,7 @@ export class Turns {
     return this.isOverNow()
   }
 
-  /** The same for steps that read the state. It always reads the clock, since any page may have to come from the disk. */
+  /** The same for steps that read the state. It always reads the clock, since any page may be cold. */
   isOverNow(): boolean {
     return performance.now() - this.began > this.allowedMs
   }

@@ -1,5 +1,5 @@
 /**
- * Ranges whose rows are not copied. `getRange` gives each key and each row an `ArrayBuffer` of its own, which costs more
+ * Ranges whose rows are not copied. `getRange` gives each key and row an `ArrayBuffer` of its own, which costs more
  * than reading them. This relies on three fields that the `lmdb` package reads from its table during a range.
  */
 import type { Rows } from "./Environment.ts"

@@ -2,7 +2,7 @@
  * A copy of a range that is read from a view of the state, so that a fast reader causes no writes.
  *
  * A view keeps LMDB from reusing pages, and takes one of its readers. So once it is old or pins many pages, the range
- * moves to a file. Invariant: the view is given up only when the file has the whole range, since a reader may begin again.
+ * moves to a file. Invariant: the view is kept until the file has the whole range, since a reader may begin again.
  */
 import { type Entry, StorageFailed } from "@distkv/core"
 import type { Sequence } from "../io/Failure.ts"

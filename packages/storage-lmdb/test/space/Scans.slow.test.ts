@@ -156,11 +156,11 @@ describe("with a cold cache", () => {
     const finder = Reflect.get(StateTables.prototype, "finder")
     vi.spyOn(StateTables.prototype, "finder").mockImplementation(function(this: StateTables, view) {
       const find = finder.call(this, view)
-      return (key, revision) => {
+      return (...search) => {
         if (reads.now++ === 0) setImmediate(() => reads.now = 0)
         reads.most = Math.max(reads.most, reads.now)
         clock.ms++
-        return find(key, revision)
+        return find(...search)
       }
     })
     return reads

@@ -98,6 +98,21 @@ describe("a batch of many small rows", () => {
       assert.isEmpty(differences(readAll(again), model))
     }))
 
+  it.live("fills its pages if it comes in key order, and also stores a row that only seems to be the last", () =>
+    Effect.flatMap(Effect.flatMap(temporaryDirectory, open), (environment) =>
+      Effect.promise(async () => {
+        const rows = environment.rows("a")
+        for (const first of [1000, 1600]) {
+          const batch = new Batch()
+          for (let i = first; i < first + 600; i++) batch.put(rows, Buffer.from(String(i)), Buffer.alloc(1100))
+          if (first > 1000) batch.put(rows, Buffer.from("z"), Buffer.alloc(1))
+          if (first > 1000) batch.put(rows, Buffer.from("y"), Buffer.alloc(1100))
+          await environment.commit(batch)
+        }
+        assert.strictEqual(rows.getKeysCount(), 1202)
+        assert.isBelow(environment.fileBytes, 1.4 * 1200 * 1100)
+      })))
+
   it.live("reuses the pages that it frees", () =>
     Effect.flatMap(Effect.flatMap(temporaryDirectory, open), (environment) =>
       Effect.promise(async () => {

@@ -22,6 +22,9 @@ export interface ThreadData {
 const changesPerPart = 512
 /** Only the outermost transaction can write pages out early, as it must at 131,071 of them. */
 const maxNestedChanges = 32_768
+/** With fewer changes, or for a smaller row, appending saves too little space to pay for finding the last key. */
+const minAppendingChanges = 256
+const minAppendedBytes = 400
 
 export const commitThreadSource: string = `
 const { parentPort, workerData } = require("node:worker_threads")
@@ -50,11 +53,23 @@ const readChanges = (batch) => {
   return changes
 }
 
+// A row behind the last one is appended, which leaves the page before it full. A split would move a row out of it.
+const tryAppend = (lastKeys, { key, table, value }) => {
+  if (!lastKeys.has(table)) lastKeys.set(table, [...table.getKeys({ reverse: true, limit: 1 })][0] ?? Buffer.alloc(0))
+  if (Buffer.compare(key, lastKeys.get(table)) <= 0) return false
+  lastKeys.set(table, key)
+  return table.putSync(key, value, { append: true })
+}
+
 const apply = (changes) => {
-  for (const { key, table, value } of changes) {
+  const lastKeys = changes.length < ${minAppendingChanges} ? null : new Map()
+  for (const change of changes) {
+    const { key, table, value } = change
     if (key === null) table.clearSync()
     else if (value === null) table.removeSync(key)
-    else table.putSync(key, value)
+    else if (lastKeys === null || value.length < ${minAppendedBytes} || !tryAppend(lastKeys, change)) {
+      table.putSync(key, value)
+    }
   }
 }
 

@@ -35,7 +35,7 @@ export interface CheckpointTimer {
 }
 
 /** True if the next checkpoint has reached its bound. Writers may have to wait from half of it on. */
-const fillsMemory = ({ machine, writes }: NodeState): boolean =>
+export const fillsMemory = ({ machine, writes }: NodeState): boolean =>
   machine.checkpointMemory >= machine.checkpointMemoryBound / (writes.parkedCount > 0 ? 2 : 1)
 
 export const makeCheckpointTimer = (

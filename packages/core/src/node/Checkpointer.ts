@@ -14,7 +14,7 @@ import type { LogIndex } from "../domain/Position.ts"
 import { StateStore } from "../ports/StateStore.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import type { Watches } from "../raft/watches/Watches.ts"
-import { checksPerInterval, makeCheckpointTimer } from "./CheckpointTimer.ts"
+import { checksPerInterval, fillsMemory, makeCheckpointTimer } from "./CheckpointTimer.ts"
 import { timeCheckpoint } from "./DiskWatch.ts"
 
 export interface CheckpointerOptions {
@@ -56,7 +56,7 @@ export const make = Effect.fnUntraced(function*(
   const { mayBegin, pause, pauseUntil, soon } = due
   const follows = (index: LogIndex) => node.durable.index >= index
   // Writes are refused only at several times this size.
-  const isDelayedByWatches = () => machine.dirtyBytes < 2 * bytes && watches.needsDroppedEvents
+  const isDelayedByWatches = () => machine.dirtyBytes < 2 * bytes && !fillsMemory(node) && watches.needsDroppedEvents
 
   const write = Effect.gen(function*() {
     due.reset()

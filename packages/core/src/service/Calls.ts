@@ -22,7 +22,7 @@ import type { RaftNode } from "../node/RaftNode.ts"
 import { type PendingRead, type ReadSettlement } from "../raft/reads/PendingReads.ts"
 import { holdsLease } from "../raft/reads/VoteWithholding.ts"
 import type { Admission } from "../raft/roles/Admission.ts"
-import { pendingWrite, type WriteSettlement } from "../raft/writes/PendingWrite.ts"
+import { type PendingWrite, pendingWrite, type WriteSettlement } from "../raft/writes/PendingWrite.ts"
 import type { Checked } from "../requests/Checks.ts"
 import { demandOf, type ReadDemand } from "../requests/Requests.ts"
 import type { Place } from "../requests/SessionChecks.ts"
@@ -141,7 +141,9 @@ export class Calls {
     const began = this.now()
     const settle = this.uploads.delay(command, began + timeout, (settlement: WriteSettlement) => {
       this.counters.durations.write.add(this.secondsSince(began))
-      this.admission.lastWaitMs = 1000 * this.secondsSince(began)
+      // A wait for memory says nothing about the next write, which may pass those that wait.
+      const wasHeld = this.node.state.leadership?.memory.hasHeld(write) === true
+      if (!wasHeld) this.admission.lastWaitMs = 1000 * this.secondsSince(began)
       this.countWrite(-1, -record.length)
       const exit = settlement._tag === "Applied"
         ? toResult(settlement.outcome, record)
@@ -149,7 +151,10 @@ export class Calls {
       if (Exit.isFailure(exit)) this.counters.proposalsFailed++
       done(exit)
     })
-    const write = pendingWrite({ record, deadline: began + timeout, origin: null, hops: 0, settle }, trace)
+    const write: PendingWrite = pendingWrite(
+      { record, deadline: began + timeout, origin: null, hops: 0, settle },
+      trace
+    )
     this.node.offer({ _tag: "Propose", write })
   }
 

@@ -142,6 +142,9 @@ export const freesSpace = (record: Uint8Array): boolean => {
 /** True if the command of a valid record needs the present time of the store's clock. */
 export const needsClock = (record: Uint8Array): boolean => byKind[kindOf(record)]!.needsClock(record)
 
+/** About how many keys the command of a valid record changes. */
+export const guessChanges = (record: Uint8Array): number => byKind[kindOf(record)]!.guessChanges?.(record) ?? 1
+
 /** True if commands of this kind have a `prepare` step. */
 export const needsPreparing = (kind: number): boolean => byKind[kind]?.prepare !== undefined
 

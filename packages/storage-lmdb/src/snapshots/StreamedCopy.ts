@@ -17,6 +17,8 @@ import { openRange, type Piece, type TakePiece, type ViewRange } from "./ViewRan
 const maxPinnedBytes = 32 * 1024 * 1024
 /** … or this part of the space above the disk's reserve. */
 const maxPinnedShare = 1 / 8
+/** The pause after a file could not be written. */
+const retryMs = 60_000
 
 /** Copies that share a lane take turns, piece by piece. Reads have their own queue, so that they wait for no file. */
 export interface Lane {
@@ -30,6 +32,7 @@ export class StreamedCopy {
   private readonly lane: Lane
   private readonly volume: Volume
   private moving: Promise<void> | null = null
+  private retryAt = Infinity
   /** Null until the file is complete. */
   private file: EntryCopyFile | null = null
   private damage: StorageFailed | null = null
@@ -78,9 +81,11 @@ export class StreamedCopy {
   private considerFile(): void {
     const { view, volume } = this
     if (!view.isOld && view.pinnedBytes < Math.min(maxPinnedBytes, maxPinnedShare * volume.left)) return
-    // If the file cannot be written, the view continues to serve until the volume ends its loan.
+    if (performance.now() >= this.retryAt) [this.moving, this.retryAt] = [null, Infinity]
+    // While the file cannot be written, the view continues to serve, until the volume ends its loan.
     this.moving ??= this.moveToFile().catch((cause: unknown) => {
       if (cause instanceof StorageFailed) this.damage = cause
+      else this.retryAt = performance.now() + retryMs
     })
   }
 

@@ -4,6 +4,7 @@ import { PastScript } from "@distkv/simulator/internal"
 import { assert, describe, it, onTestFinished, vi } from "@effect/vitest"
 import { Effect } from "effect"
 import { uncopied } from "../../src/lmdb/UncopiedRanges.ts"
+import { SnapshotFile } from "../../src/snapshots/SnapshotFile.ts"
 import { HeldView } from "../../src/snapshots/StateViews.ts"
 import { StateTables } from "../../src/tables/StateTables.ts"
 import { listTemporary, openVolume, waitUntil } from "./volumes.ts"
@@ -85,6 +86,20 @@ describe("a scan", () => {
         }
       })
   )
+
+  it.live("whose file could not be made tries again later", () =>
+    Effect.gen(function*() {
+      const { clock, expected, listViews, past, save } = yield* openFilled()
+      const create = vi.spyOn(SnapshotFile, "create").mockRejectedValueOnce(new Error("EMFILE"))
+      const copy = (yield* past.copy(everything))!
+      for (const [ms, attempts] of [[6000, 1], [6000, 1], [60_000, 2]] as const) {
+        clock.ms += ms
+        yield* save(valuesOf("b"))
+        assert.lengthOf(create.mock.calls, attempts)
+      }
+      yield* waitUntil(() => listViews().length === 0)
+      assert.deepStrictEqual(yield* readRest(copy.next), expected)
+    }))
 
   // fails-with: busy-scan-pins-pages
   it.live("moves to a file once it pins many pages, also if its range is empty", () =>

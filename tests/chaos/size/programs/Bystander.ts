@@ -1,4 +1,4 @@
-/** Another user of the store, who holds a lock and writes a small value ten times a second, and never retries. */
+/** Another user of the store, who holds a lock, takes a second one every second, writes often, and never retries. */
 import { setTimeout as sleep } from "node:timers/promises"
 import type { Store } from "./Stores.ts"
 
@@ -29,7 +29,15 @@ export const startBystander = async (store: Store, timeout?: number): Promise<()
       written = Promise.withResolvers()
     }
   }
+  const lockForever = async (): Promise<void> => {
+    while (true) {
+      await sleep(10 * pauseMs)
+      await store.lockAndRelease(`brief-${process.pid}`, { timeout })
+        .catch((error: unknown) => problems.push(`a brief lock of the bystander failed: ${String(error)}`))
+    }
+  }
   void writeForever()
+  void lockForever()
 
   return async () => {
     await written.promise

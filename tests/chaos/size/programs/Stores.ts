@@ -17,6 +17,7 @@ export interface Store extends Pick<DistKv, "deleteRange" | "snapshot"> {
   readonly setExpiring: (pairs: Pairs, ttl: number, options: Timeout) => Promise<unknown>
   readonly entries: (options: Timeout & { readonly prefix: string }) => AsyncIterable<Found>
   readonly lock: (name: string) => Promise<{ readonly key: string; readonly lost: Promise<void> }>
+  readonly lockAndRelease: (name: string, options: Timeout) => Promise<unknown>
   readonly status: () => Promise<{ readonly term: number }>
 }
 
@@ -40,6 +41,7 @@ const buildLayer = async (): Promise<Store> => {
       const { key, lost } = await run(Scope.provide(kv.lock(name), Scope.makeUnsafe()))
       return { key, lost: run(lost) }
     },
+    lockAndRelease: (name, options) => run(Effect.scoped(kv.lock(name, options))),
     status: () => run(kv.status)
   }
 }
@@ -51,6 +53,7 @@ export const openStore = async (way: Way, endpoints: ReadonlyArray<string>): Pro
   const kv = await (way === "open" ? open({ dataDir: process.env["DATA_DIR"]! }) : connect({ endpoints }))
   return {
     ...kv,
+    lockAndRelease: async (name, options) => (await kv.lock(name, options)).release(),
     setExpiring: (pairs, ttl, options) => kv.txn({ then: pairs.map((pair) => Op.set(...pair, { ttl })) }, options)
   }
 }

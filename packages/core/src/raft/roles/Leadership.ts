@@ -3,6 +3,7 @@ import type { NodeId } from "../../domain/Identity.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { ClusterReport } from "../../domain/MemberReport.ts"
 import type { LogIndex } from "../../domain/Position.ts"
+import type { PendingWrite } from "../writes/PendingWrite.ts"
 import type { FollowerView, Slowdown } from "./Observer.ts"
 
 /** The part of a leader's log that followers need. */
@@ -32,7 +33,7 @@ export interface Leadership {
   /** See `DiskPacing`. */
   readonly disks: { readonly slowedSince: number | null }
   /** See `MemoryPacing`. */
-  readonly memory: { readonly applied: (entry: LogEntry) => void }
+  readonly memory: { readonly applied: (entry: LogEntry) => void; readonly hasHeld: (write: PendingWrite) => boolean }
   readonly departures: DepartureView
   readonly progress: ReadonlyMap<NodeId, FollowerView>
   /** No other node can lead before this time (milliseconds, monotonic); negative infinity if that is not known. */

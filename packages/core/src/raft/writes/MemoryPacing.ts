@@ -71,7 +71,12 @@ export class MemoryPacing {
     const frozenIndex = machine.applied - machine.unfrozen.entries
     if (frozenIndex !== this.reserveIndex) this.overtaking.reserveBytes = reserveShare * machine.checkpointMemoryBound
     this.reserveIndex = frozenIndex
-    return this.overtaking.admit(write, writes.waiting)
+    return this.overtaking.admit(write, writes.waiting, machine.ends)
+  }
+
+  /** True if this write has had to wait for memory. */
+  hasHeld(write: PendingWrite): boolean {
+    return this.overtaking.hasHeld(write)
   }
 
   /** Called with every heartbeat. The margin grows from zero, so that a brief wait refuses no hasty caller. */

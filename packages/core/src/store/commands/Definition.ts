@@ -63,6 +63,8 @@ export interface Definition<C extends Command> {
   mayChange(command: C, isOne: (key: Key) => boolean): boolean
   /** True if the leader must log the time of the store's clock first. It reads the record without decoding it. */
   needsClock(record: Uint8Array): boolean
+  /** About how many keys it changes, without decoding the record. Default: 1. */
+  guessChanges?(record: Uint8Array): number
   /** True if the command is accepted when disk space is low. */
   readonly freesSpace: boolean
   /** The same for a kind of command of which only some are accepted. */

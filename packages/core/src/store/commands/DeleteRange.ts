@@ -5,7 +5,7 @@
  * Payload: form u8 (0 prefix, 1 between, 2 all), flags u8 (1 from, 2 to, 4 limited), [limit u16],
  * [lengths of the texts u16], texts.
  */
-import { putText, putU16 } from "../../domain/Bytes.ts"
+import { getU16, putText, putU16 } from "../../domain/Bytes.ts"
 import { type CommandOf, type KeyRange, maxDeleteRange } from "../../domain/Command.ts"
 import type { Entry } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
@@ -87,6 +87,9 @@ export const deleteRange: Definition<CommandOf<"DeleteRange">> = {
     if (limit === 0 || limit > maxDeleteRange) reader.reject("not a limit")
     return { _tag: "DeleteRange", range: readRange(reader, form, flags), limit }
   },
+
+  guessChanges: (record) =>
+    (record[recordHeaderBytes + 1]! & limited) === 0 ? 1 : getU16(record, recordHeaderBytes + 2),
 
   prepare: ({ limit, range }, source) => new RangeSearch(source, rangeOf(range), limit ?? maxDeleteRange),
 

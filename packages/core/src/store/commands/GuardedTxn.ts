@@ -109,6 +109,8 @@ export const guardedTxn: Definition<GuardedTxn> = {
 
   addedBytes,
 
+  guessChanges: (record) => Math.max(record[recordHeaderBytes + 1]!, record[recordHeaderBytes + 2]!),
+
   prepare: (command, source) => new PreparedTxn(source, (mode) => new TxnRun(source, command, mode)),
 
   apply: (view, counters, command, cluster) => {

@@ -4,7 +4,7 @@
  * Payload: number of guards u16 (0), of puts u16, of operations of the else branch u16 (0); then for each put: key
  * length u16, kind of operation u16 (0), value length u32, key, value.
  */
-import { putBytes, putText, putU16, putU32 } from "../../domain/Bytes.ts"
+import { getU16, putBytes, putText, putU16, putU32 } from "../../domain/Bytes.ts"
 import { type CommandOf, maxTxnOperations } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
@@ -58,6 +58,8 @@ export const txn: Definition<CommandOf<"Txn">> = {
     if (keys.size !== puts.length) reader.reject("a key twice")
     return { _tag: "Txn", puts }
   },
+
+  guessChanges: (record) => getU16(record, recordHeaderBytes + 2),
 
   prepare: ({ puts }, source) => new KeyPrefetch(source, [].values(), () => puts.map(({ key }) => key)),
 

@@ -4,10 +4,8 @@
  *
  * Invariant: the estimate differs between nodes. It decides when a command is applied, and never what it does.
  */
-import { commandKind, maxTxnOperations } from "../../domain/Command.ts"
 import type { HistoryEvent } from "../../domain/HistoryEvent.ts"
-import { recordHeaderBytes } from "../../domain/LogEntry.ts"
-import { kindOf } from "../../formats/RecordHeader.ts"
+import { guessChanges } from "../Commands.ts"
 
 /** The objects that stand for one change, in the node's thread and in the one that commits. */
 const objectBytes = 1024
@@ -16,8 +14,6 @@ const pageBytes = 4096
 const inlineBytes = 1024
 /** How often each stored byte is in memory at the peak. */
 const copies = 4
-/** An operation of a txn takes at least about this many bytes of its record. */
-const operationBytes = 16
 
 /** About the most memory for the deletion of a short key. */
 export const deletionBytes: number = objectBytes + pageBytes + copies * inlineBytes
@@ -34,19 +30,6 @@ export const estimateChangeMemory = ({ entry, key, previous }: HistoryEvent, isF
   return event + row + pageBytes + (previous.valueBytes > inlineBytes ? 0 : copies * previous.valueBytes)
 }
 
-/** The same for a command that is not applied yet, from its kind and size alone. A range may hold far more keys. */
+/** The same for a command that is not applied yet. A range without a limit may hold far more keys. */
 export const estimateRecordMemory = (record: Uint8Array): number =>
   copies * record.length + guessChanges(record) * (objectBytes + pageBytes)
-
-const guessChanges = (record: Uint8Array): number => {
-  switch (kindOf(record)) {
-    case commandKind.Txn:
-    case commandKind.GuardedTxn:
-    case commandKind.NestedTxn:
-      return Math.min(maxTxnOperations, Math.ceil((record.length - recordHeaderBytes) / operationBytes))
-    case commandKind.DeleteRange:
-      return maxTxnOperations
-    default:
-      return 1
-  }
-}

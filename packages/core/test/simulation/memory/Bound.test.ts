@@ -1,5 +1,5 @@
 /** More changes than the memory of a checkpoint holds. Each run also checks I240. */
-import { DistKv } from "@distkv/core"
+import { DistKv, Guard, Op } from "@distkv/core"
 import type { SimCluster } from "@distkv/simulator"
 import { followersOf, get, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, it } from "@effect/vitest"
@@ -52,6 +52,53 @@ it("a small write passes the import, on the leader and through a follower", () =
   for (const id of [leader, ...followersOf(cluster)]) cluster.call(id, set("session", id))
   assert.isBelow(cluster.now - began, 100)
   assert.isFalse(isDone(calls.at(-1)!))
+})
+
+it("so do locks and leases, also behind a waiting compaction", () => {
+  const { calls, cluster, leader } = beginImport()
+  const began = cluster.now
+  cluster.fork(leader, Effect.flatMap(DistKv, (kv) => kv.compact(1)))
+  const lock = Effect.scoped(Effect.flatMap(DistKv, (kv) => kv.lock("orders")))
+  const grant = Effect.flatMap(DistKv, (kv) => kv.leases.grant({ ttl: "1m" }))
+  cluster.call(leader, Effect.all([lock, lock, grant, set("session", "v")]))
+  assert.isBelow(cluster.now - began, 100)
+  assert.isFalse(isDone(calls.at(-1)!))
+})
+
+it.each(["names the lease", "is guarded by its key"])("a revocation stays behind a waiting write that %s", (how) => {
+  const { cluster, leader } = beginImport()
+  const kv = cluster.call(leader, Effect.service(DistKv))
+  const { id } = cluster.call(leader, kv.leases.grant({ ttl: "1m" }))
+  const { revision } = cluster.call(leader, kv.set("owner", "me", { lease: id }))
+  const large = "v".repeat(5000)
+  const write = how === "names the lease"
+    ? kv.txn({ then: [Op.set("cart", large, { lease: id })] })
+    : kv.txn({ if: [Guard.modRevision("owner", "=", revision)], then: [Op.set("cart", large)] })
+  const both = Effect.all([write, Effect.delay(kv.leases.revoke(id), 10)], { concurrency: 2 })
+  assert.isTrue(cluster.call(leader, both)[0].succeeded)
+})
+
+it("a burst of small txns and range deletes enters the log at once", () => {
+  const cluster = startStore(1, () => bound)
+  const kv = cluster.call("n1", Effect.service(DistKv))
+  cluster.node("n1").disk.logDevice.faults.minDelayMs = 50
+  const [began, value] = [cluster.now, "v".repeat(2100)]
+  const calls = Arr.range(1, 20).flatMap((n): ReadonlyArray<Effect.Effect<unknown, unknown>> => [
+    kv.setMany([[nameKey(n), value]]),
+    kv.txn({ then: [Op.set(nameKey(n), value)] }),
+    kv.deleteRange({ prefix: `cart/${n}/` })
+  ])
+  cluster.call("n1", Effect.all(calls, { concurrency: "unbounded" }))
+  assert.isBelow(cluster.now - began, 150)
+})
+
+it("steps of a deletion that arrive together count by their limits", () => {
+  const cluster = slowCheckpoints(startStore(1, () => bound))
+  for (let batch = 0; batch < 12; batch++) cluster.call("n1", setBatch(batch))
+  findLargestCheckpoint(cluster, "n1", 600)
+  const step = Effect.flatMap(DistKv, (kv) => kv.deleteRange({ prefix: "users/", limit: 50 }))
+  for (let i = 0; i < 12; i++) cluster.fork("n1", step)
+  assert.isAtMost(findLargestCheckpoint(cluster, "n1", 0), 250)
 })
 
 it.each([0, 1, batchKeys - 1])("a small write stays behind a waiting batch that has its key in place %i", (place) => {

@@ -4,7 +4,7 @@
  * Payload: numbers of forks u16 and of steps u16; for each fork its side u16 and its number of guards u16; for each
  * step its side u16; then all guards and operations as in `TxnParts.ts`.
  */
-import { putU16 } from "../../../domain/Bytes.ts"
+import { getU16, putU16 } from "../../../domain/Bytes.ts"
 import { canBeNested, isEncodable, maxNestedParts, maxSide } from "../../../domain/calls/NestedTxn.ts"
 import type { CommandOf } from "../../../domain/Command.ts"
 import { recordHeaderBytes } from "../../../domain/LogEntry.ts"
@@ -61,6 +61,8 @@ export const nestedTxn: Definition<NestedTxn> = {
       steps: readAll(reader, sides.length, readOperation).map((operation, i) => ({ side: sides[i]!, operation }))
     }
   },
+
+  guessChanges: (record) => getU16(record, recordHeaderBytes + 2),
 
   prepare: (command, source) => new PreparedTxn(source, (mode) => new NestedRun(source, command, mode)),
 

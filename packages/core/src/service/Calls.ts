@@ -143,7 +143,7 @@ export class Calls {
       this.counters.durations.write.add(this.secondsSince(began))
       // A wait for memory says nothing about the next write, which may pass those that wait.
       const wasHeld = this.node.state.leadership?.memory.hasHeld(write) === true
-      if (!wasHeld) this.admission.lastWaitMs = 1000 * this.secondsSince(began)
+      this.admission.lastWaitMs = wasHeld ? 0 : 1000 * this.secondsSince(began)
       this.countWrite(-1, -record.length)
       const exit = settlement._tag === "Applied"
         ? toResult(settlement.outcome, record)

@@ -110,3 +110,23 @@ it("the end of a checkpoint does not make scans pass the newer deletions again",
   queue.thaw()
   queue.expectCheapHead(false, [nameKey(count - 1)])
 })
+
+// fails-with: reads-deleted-values
+it.each([false, true])("a scan does not read the values of a deleted range (reverse: %s)", (reverse) => {
+  const machine = new Machine()
+  const put = (i: number, bytes: number) =>
+    machine.apply({ _tag: "Txn", puts: [{ key: nameKey(i), value: new Uint8Array(bytes) }] })
+  for (let i = 0; i < 200; i++) put(i, 20_000)
+  machine.checkpoint()
+  for (const [from, to] of [[1, 100], [101, 199]] as const) {
+    machine.apply({ _tag: "DeleteRange", range: { _tag: "Between", from: nameKey(from), to: nameKey(to) } })
+  }
+  put(50, 7)
+  const { work } = machine.inner
+  const found = [...machine.inner.scan({ from: null, to: null, prefix: "q/", reverse, keysOnly: false })]
+  assert.deepStrictEqual(
+    (reverse ? found.toReversed() : found).map(({ key, value }) => [key, value.length]),
+    [[nameKey(0), 20_000], [nameKey(50), 7], [nameKey(100), 20_000], [nameKey(199), 20_000]]
+  )
+  assert.isBelow(machine.inner.work - work, 20 * 20_000)
+})

@@ -17,6 +17,7 @@ import { estimateChangeMemory } from "./CheckpointMemory.ts"
 import { EventList } from "./EventList.ts"
 import { Gaps } from "./Gaps.ts"
 import { ChangesInOrder, KeyOrder } from "./KeyOrder.ts"
+import { resumeAfter, resumeAt } from "./PageBounds.ts"
 import { ValueSlabs } from "./ValueSlabs.ts"
 import { eventWork, orderWork, rowWork } from "./Work.ts"
 
@@ -30,6 +31,11 @@ const valuesMost = 16 * 1024 * 1024
 const valueOverhead = 256
 /** … and the largest entry, so that a few cannot fill the cache. */
 const valueMost = 256 * 1024
+/**
+ * A scan that has read so many bytes of replaced values in a row passes the following ones by their keys. After a range
+ * delete, reading them all from the disk would stop the node for seconds.
+ */
+const maxWastedBytes = 32 * 1024
 
 /** The changes between two checkpoints. */
 class Layer {
@@ -244,15 +250,24 @@ export class Overlay {
     const changes = new ChangesInOrder(this.layers(), scan, false)
     const direction = scan.reverse ? -1 : 1
     let row = this.changedNext(changes)
-    for (const entry of this.store.scanUnsafe(scan)) {
-      this.work += rowWork + entry.value.length
-      let isChanged = false
-      while (row !== undefined && compareKeys(row.key, entry.key) * direction <= 0) {
-        isChanged = row.key === entry.key
-        yield this.shown(row, scan)
-        row = this.changedNext(changes, row)
+    for (let rest: Scan | null = scan; rest !== null;) {
+      const part: Scan = rest
+      let wastedBytes = 0
+      rest = null
+      for (const entry of this.store.scanUnsafe(part)) {
+        this.work += rowWork + entry.value.length
+        let isChanged = false
+        while (row !== undefined && compareKeys(row.key, entry.key) * direction <= 0) {
+          isChanged = row.key === entry.key
+          yield this.shown(row, scan)
+          row = this.changedNext(changes, row)
+        }
+        wastedBytes = isChanged ? wastedBytes + entry.value.length : 0
+        if (wastedBytes > maxWastedBytes) rest = { ...resumeAfter(scan, entry.key), keysOnly: true }
+        else if (!isChanged && part.keysOnly !== scan.keysOnly) rest = resumeAt(scan, entry.key)
+        if (rest !== null) break
+        if (!isChanged) yield entry
       }
-      if (!isChanged) yield entry
     }
     for (; row !== undefined; row = this.changedNext(changes, row)) yield this.shown(row, scan)
   }

@@ -16,3 +16,11 @@ export const narrowed = ({ after, scan }: { readonly after: string | null; reado
   if (scan.reverse) return scan.to === null || compareKeys(after, scan.to) < 0 ? { ...scan, to: after } : scan
   return scan.from === null || compareKeys(after, scan.from) > 0 ? { ...scan, from: after } : scan
 }
+
+/** The part of a scan that begins with one of its keys. */
+export const resumeAt = (scan: Scan, key: string): Scan =>
+  scan.reverse ? { ...scan, to: `${key}\0` } : { ...scan, from: key }
+
+/** The part of a scan that follows one of its keys. */
+export const resumeAfter = (scan: Scan, key: string): Scan =>
+  scan.reverse ? { ...scan, to: key } : { ...scan, from: `${key}\0` }

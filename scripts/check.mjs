@@ -69,7 +69,8 @@ const listRounds = (vitestArgs) => [
       command: ["oxlint", "--type-aware", "--deny-warnings"]
     },
     // After a change of the sources, the tests' processes would run from them, and start three times as slowly.
-    { name: "bundle", finds: "the program cannot be bundled", command: ["node", "scripts/bundle.mjs"] }
+    { name: "bundle", finds: "the program cannot be bundled", command: ["node", "scripts/bundle.mjs"] },
+    { name: "build", finds: "the library cannot be bundled", command: ["node", "scripts/testBuild.mjs"] }
   ],
   [{ name: "tests", finds: "a test failed", command: vitest(vitestArgs), live: true }]
 ]
@@ -113,8 +114,12 @@ const passes = async ({ command, finds, live = false, name }) => {
 const [first = "", second = ""] = process.argv.slice(2)
 const mode = ["--slow", "--full", "--only", "--no-tests"].includes(first) ? first : null
 const slowChecks = ["effects", "typed-lint"]
-const only = mode === "--only" ? second.split(",") : mode === "--slow" ? [...slowChecks, "bundle", "tests"] : undefined
-const leftOut = mode === null ? slowChecks : mode === "--no-tests" ? ["scenarios", "bundle", "tests"] : []
+const only = mode === "--only"
+  ? second.split(",")
+  : mode === "--slow"
+  ? [...slowChecks, "bundle", "build", "tests"]
+  : undefined
+const leftOut = mode === null ? slowChecks : mode === "--no-tests" ? ["scenarios", "bundle", "build", "tests"] : []
 const vitestArgs = process.argv.slice(mode === null ? 2 : mode === "--only" ? 4 : 3)
 const otherTier = mode === null ? "**/*.{slow,long}.test.*" : mode === "--slow" ? "**/!(*.slow).test.*" : null
 if (mode === "--full") process.env["DISTKV_TESTS"] = "full"
@@ -131,6 +136,10 @@ const [stray] = vitestArgs
 if (stray !== undefined && !chosen.some(({ live }) => live)) {
   endWithUsage(usage, `${stray} is for the tests, which do not run`)
 }
+
+// The tests use a build only if this run makes it.
+if (chosen.some(({ name }) => name === "build")) process.env["TEST_BUILD"] = join(root, "tests", "dist")
+else delete process.env["TEST_BUILD"]
 
 const began = performance.now()
 for (const [i, round] of rounds.entries()) {

@@ -41,7 +41,8 @@ const choosePorts = async (): Promise<(text: string) => string> => {
 }
 
 const runScript = async (script: string, cwd: string): Promise<string> => {
-  const env = { HOME: cwd, PATH: [cwd, path.dirname(process.execPath), process.env["PATH"]].join(":") }
+  const { NODE_COMPILE_CACHE, PATH } = process.env
+  const env = { HOME: cwd, NODE_COMPILE_CACHE, PATH: [cwd, path.dirname(process.execPath), PATH].join(":") }
   const shell = spawn("bash", ["-c", script], { cwd, env, detached: true, stdio: ["ignore", "pipe", "pipe"] })
   const closed = once(shell, "close")
   onTestFinished(async () => {

@@ -44,7 +44,7 @@ const start = Effect.fnUntraced(function*(
   args: ReadonlyArray<string> = ["app.ts"]
 ) {
   const PORT = yield* freePort
-  const env = { ...variables, PORT }
+  const env = { ...variables, PORT, NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"] }
   const child = spawn(process.execPath, args, { cwd, env, stdio: ["ignore", "pipe", "inherit"] })
   const closed = once(child, "close")
   const ended = Effect.promise(() => closed)

@@ -29,6 +29,7 @@ const start = Effect.fn(function*(directory: string, raft: string, shared: Reado
   const name = path.basename(directory)
   const env = {
     ...shared,
+    NODE_COMPILE_CACHE: process.env["NODE_COMPILE_CACHE"],
     // Only replicas on one machine need directories and ports that differ.
     DISTKV_DATA_DIR: directory,
     DISTKV_RAFT: raft,

@@ -9,6 +9,7 @@ export default defineConfig({
   test: {
     name: "promises",
     include: ["test/**/*.test.ts"],
+    setupFiles: "../../tests/harness/useBuiltThreads.ts",
     maxWorkers: 3,
     // The files share processes, and Node loads the sources itself: loading takes longer than most tests.
     isolate: false,

@@ -12,6 +12,7 @@ export default defineConfig({
   test: {
     name: "server",
     include: ["test/**/*.test.ts"],
+    setupFiles: "../../tests/harness/useBuiltThreads.ts",
     globalSetup: "test/dashboard/Chromium.ts",
     testTimeout: 120_000,
     hookTimeout: 60_000,

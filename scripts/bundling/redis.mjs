@@ -21,7 +21,7 @@ export const luaFile = createRequire(join(sources, "internal.ts")).resolve("wasm
  * @param {() => string | Promise<string>} makeCode
  * @returns {import("rolldown").Plugin}
  */
-const replace = (id, makeCode) => ({
+export const replace = (id, makeCode) => ({
   name: `replace ${id}`,
   load: { filter: { id }, handler: makeCode },
   buildEnd(error) {

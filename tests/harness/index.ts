@@ -1,4 +1,5 @@
 /** Starts nodes and other processes for tests, chaos runs and benchmarks. This package is never published. */
+export * from "./Build.ts"
 export * from "./Cache.ts"
 export * from "./Certificates.ts"
 export * from "./Checkout.ts"

@@ -1,5 +1,6 @@
 /** A service that ends without `close`, while a job runs. Arguments: how it ends, and the options as JSON. */
-import { type NodeOptions, open } from "../../src/index.ts"
+import type { NodeOptions } from "../../src/index.ts"
+import { open } from "./built.ts"
 
 const [how, json] = process.argv.slice(2)
 const kv = await open({ ...JSON.parse(json!) as NodeOptions, log: () => undefined })

@@ -5,7 +5,8 @@
 import express from "express"
 import type { AddressInfo } from "node:net"
 import { setTimeout as sleep } from "node:timers/promises"
-import { type NodeOptions, open } from "../../src/index.ts"
+import type { NodeOptions } from "../../src/index.ts"
+import { open } from "./built.ts"
 import { makeRedisSteps } from "./RedisSteps.ts"
 
 const options: NodeOptions = JSON.parse(process.argv[2]!)

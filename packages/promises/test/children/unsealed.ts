@@ -1,7 +1,7 @@
 /** Writes after its bucket has gone, and ends in the way that its first argument names. */
 import { renameSync, writeFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
-import { open } from "../../src/index.ts"
+import { open } from "./built.ts"
 
 const [how, dataDir, backup] = process.argv.slice(2) as [string, string, string]
 const kv = await open({ dataDir, backup, ephemeral: true, takeoverAfter: "never" })

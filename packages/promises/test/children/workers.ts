@@ -9,7 +9,7 @@ if (cluster.isPrimary) {
   process.stdout.write(JSON.stringify(addresses.flat()))
   for (const worker of workers) worker.process.kill("SIGKILL")
 } else {
-  const { open } = await import("../../src/index.ts")
+  const { open } = await import("./built.ts")
   const kv = await open({ dataDir: join(process.argv[2]!, String(process.pid)), http: { port: 0 }, logLevel: "none" })
   process.send?.([kv.url, (await kv.status()).members[0]?.address])
 }

@@ -1,5 +1,5 @@
-/** A user's project, in which the sources stand for the installed `distkv`. Its processes end with the test. */
-import { drawPort, end, spawnChild, until } from "@distkv/harness"
+/** A user's project, in which this checkout stands for the installed `distkv`. Its processes end with the test. */
+import { distkvPackage, drawPort, end, spawnChild, until } from "@distkv/harness"
 import type { ChildProcess } from "node:child_process"
 import { once } from "node:events"
 import { mkdirSync, symlinkSync, writeFileSync } from "node:fs"
@@ -40,7 +40,7 @@ export class Project {
   static async make(files: Variables = {}): Promise<Project> {
     const project = new Project(await drawPort())
     mkdirSync(project.path("node_modules"))
-    symlinkSync(join(packages, "distkv"), project.path("node_modules/distkv"), "junction")
+    symlinkSync(distkvPackage, project.path("node_modules/distkv"), "junction")
     symlinkSync(join(packages, "promises/node_modules/ioredis"), project.path("node_modules/ioredis"), "junction")
     project.write({ "count.mjs": `${client}\nconsole.log(await redis.incr("n"))\nawait redis.quit()`, ...files })
     return project

@@ -137,7 +137,8 @@ it("where no socket can be made, open works in silence, and with shared the othe
 
 it("open loads the code that serves the socket at the first connection, and none for sharing", async () => {
   const dataDir = makeDirectory()
-  const user = startUser()
+  // Only the sources have a file for each module.
+  const user = startUser({ TEST_BUILD: undefined })
   await user.run(({ logged }) => {
     process.getBuiltinModule("node:module").registerHooks({
       load: (url, context, next) => (logged.push(url), next(url, context))

@@ -10,28 +10,31 @@
 // `@` names a file. The text of its `-` lines must occur there once, and is replaced by that of the `+` lines; white
 // space does not matter. The fault must be caught by:
 //
-//   breaks: I12, I7        one of these invariants, in simulated storms (`npm run mutants`)
-//   fails: packages/…      a test of this file (`npm run mutants`)
+//   breaks: I12, I7        one of these invariants, or any other, in randomized fault runs
+//   fails: packages/…      a test of this file
 //
-// and by every test or script with the line `fails-with: commits-older-terms` (`npm run scenarios -- --prove`).
+// and by every test or script with the line `fails-with: commits-older-terms`. A timeout counts as a catch only if
+// the mutant has a line such as `hangs: the read never ends`.
 // `bug` names bugs of tests/simulation/scenarios/bugs.txt, and `with` other mutants whose changes are applied too.
 import { readdirSync, readFileSync } from "node:fs"
-import { join } from "node:path"
+import { basename, join } from "node:path"
 
 /**
  * @typedef {object} Mutant
  * @property {string} name
+ * @property {string} subject The name of its file, without the extension.
  * @property {string} says A description of the fault.
  * @property {ReadonlyArray<string>} bug The bugs of other systems that it reproduces.
  * @property {ReadonlyArray<string>} breaks Any one of these invariants must break in simulated storms.
  * @property {ReadonlyArray<string>} fails At most one test file.
+ * @property {ReadonlyArray<string>} hangs What never ends with it, if anything.
  * @property {ReadonlyArray<string>} with
  * @property {Array<Change>} changes
  *
  * @typedef {{ path: string, from: string, to: string }} Change
  */
 
-const keys = /** @type {const} */ (["bug", "breaks", "fails", "with"])
+const keys = /** @type {const} */ (["bug", "breaks", "fails", "hangs", "with"])
 
 /**
  * Adds the mutants of one file.
@@ -46,7 +49,8 @@ const readInto = (mutants, file) => {
     const [, name, says] = /^([a-z0-9-]+): (.+)$/.exec(line) ?? []
     if (name !== undefined && says !== undefined) {
       if (mutants.has(name)) throw new Error(`there are two mutants ${name}`)
-      mutant = { name, says, bug: [], breaks: [], fails: [], with: [], changes: [] }
+      const subject = basename(file, ".txt")
+      mutant = { name, subject, says, bug: [], breaks: [], fails: [], hangs: [], with: [], changes: [] }
       mutants.set(name, mutant)
       return
     }
@@ -77,9 +81,6 @@ export const readMutants = () => {
   }
   return mutants
 }
-
-/** True if `npm run mutants` tries it. @param {Mutant} mutant */
-export const isTried = ({ breaks, fails }) => breaks.length + fails.length > 0
 
 const escaped = (/** @type {string} */ text) => text.replace(/[.*+?^${}()|[\]\\/]/g, "\\$&")
 

@@ -1,16 +1,18 @@
-// Simulates seeds on a copied tree until one breaks an invariant.
+// Simulates seeds on a copied tree until one breaks an invariant, or throws. It announces each seed before it runs.
 import { flushCompileCache } from "node:module"
 import { parentPort, workerData } from "node:worker_threads"
 
-const { entry, from, seeds, tail } = /** @type {{ entry: string, from: number, seeds: number, tail: string }} */ (
-  workerData
-)
+const { count, entry, from } = /** @type {{ entry: string, from: number, count: number }} */ (workerData)
 const { planOf, simulatePlan } = await import(entry)
 flushCompileCache()
-for (let seed = from; seed < from + seeds; seed++) {
-  const token = `${seed}${tail}`
-  const { timeline: _, violation } = simulatePlan(planOf(token), 1)
-  parentPort?.postMessage({ token, violation })
-  if (violation !== null) break
+try {
+  for (let seed = from; seed < from + count; seed++) {
+    parentPort?.postMessage({ seed })
+    // Each run has 12 s of faults, the phase in which bugs show.
+    const { violation } = simulatePlan(planOf(`${seed}.d12000`), 1)
+    if (violation !== null) throw new Error(`${violation.invariant} ${violation.message}`)
+  }
+} catch (error) {
+  parentPort?.postMessage({ failure: String(error).split("\n")[0] })
 }
 parentPort?.close()

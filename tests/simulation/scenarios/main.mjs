@@ -5,17 +5,14 @@
 //   npm run scenarios -- --check           fails if a scenario has neither a test nor a reason, or a mutant does not
 //                                          fit the source
 //   npm run scenarios -- --traces [name …] runs scripts and rewrites their traces
-//   npm run scenarios -- --prove [name …]  applies the mutants (all, or those whose names contain a word) to a copy of
-//                                          the tree: each test that names a mutant must fail with it
 import { spawnSync } from "node:child_process"
 import { existsSync, readFileSync } from "node:fs"
 import { dirname, join } from "node:path"
 import { fileURLToPath } from "node:url"
 import { endWithUsage } from "../../../scripts/arguments.mjs"
-import { isTried, mutate, readMutants } from "../../mutants/list.mjs"
+import { mutate, readMutants } from "../../mutants/list.mjs"
 import { missingBugs } from "./bugs.mjs"
 import { readCatalogue } from "./catalogue.mjs"
-import { prove } from "./prove.mjs"
 import { formatTable } from "./table.mjs"
 import { findPlays } from "./tests.mjs"
 
@@ -66,7 +63,7 @@ const findProblems = () => {
     for (const name of failsWith) if (!mutants.has(name)) found.push(`${path}: there is no mutant ${name}`)
   }
   for (const mutant of mutants.values()) {
-    if (!isTried(mutant) && !named.has(mutant.name)) {
+    if (mutant.breaks.length + mutant.fails.length === 0 && !named.has(mutant.name)) {
       found.push(`no test or invariant is named to catch the mutant ${mutant.name}`)
     }
     for (const flaw of findFlaws(mutant)) found.push(flaw)
@@ -74,7 +71,7 @@ const findProblems = () => {
   return found
 }
 
-const usage = "npm run scenarios -- [--check | --traces [name …] | --prove [name …]]"
+const usage = "npm run scenarios -- [--check | --traces [name …]]"
 const [mode, ...words] = process.argv.slice(2)
 
 switch (mode) {
@@ -90,20 +87,6 @@ switch (mode) {
   case "--traces": {
     const args = ["packages/core/test/scripts/play.ts", "--traces", ...words]
     process.exitCode = spawnSync(process.execPath, args, { cwd: root, stdio: "inherit" }).status ?? 1
-    break
-  }
-  case "--prove": {
-    const plays = findPlays(root)
-    const named = new Set(plays.flatMap(({ failsWith }) => failsWith))
-    const wanted = [...readMutants().values()].filter(({ name }) =>
-      named.has(name) && (words.length === 0 || words.some((word) => name.includes(word)))
-    )
-    if (wanted.length === 0) endWithUsage(usage, `no test names a mutant like ${words.join(" or ")}`)
-    const wrong = prove(root, plays, wanted)
-    if (wrong > 0) {
-      console.error(`${wrong} tests do not fail with their mutants`)
-      process.exitCode = 1
-    }
     break
   }
   case "--help":

@@ -39,7 +39,7 @@ export const formatTable = (chapters, plays, mutants) => {
     "",
     "Failures of a replicated store, and the tests that cover them. **!** marks those that have caused data loss, a split",
     "or a permanent hang in a production system. *Fails with* names the mutants that make the test fail:",
-    "`npm run scenarios -- --prove` tries them all. Brackets give the parts that are not covered, or covered differently.",
+    "`npm run mutants` tries them all. Brackets give the parts that are not covered, or covered differently.",
     "",
     `${played.length} of ${all.length} scenarios are covered, ${
       played.filter(({ isGrave }) => isGrave).length

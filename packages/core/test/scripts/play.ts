@@ -1,7 +1,7 @@
 /**
  * Plays scripts outside the tests: `node packages/core/test/scripts/play.ts [--traces | --untraced] [name …]`. Prints
  * what fails; with `--traces` it writes the traces anew, with `--untraced` it does not look at them. `=name` is a whole
- * name, any other word a part of one. `npm run scenarios` calls it.
+ * name, any other word a part of one. `npm run scenarios` and `npm run mutants` call it.
  */
 import { goldenOf, keepGolden, readScript, scriptNames } from "./library.ts"
 import { playScript } from "./playScript.ts"

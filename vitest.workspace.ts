@@ -2,7 +2,7 @@
  * The definition of the tests. Vitest 5 does not look for this file by itself: `vitest.config.ts` leads here, and the
  * commands name it with `--config vitest.workspace.ts`.
  *
- * Files named `*.slow.test.ts` are the second tier, and `*.long.test.ts` belong to the third. `scripts/check.mjs`
+ * Files named `*.slow.test.ts` are the second tier, and `*.long.test.ts` belong to the queue. `scripts/check.mjs`
  * selects a tier; vitest alone runs all files.
  *
  * The projects run in two groups, sized for two cores. Each project sets its group and `maxWorkers`: they are not

@@ -3,7 +3,7 @@
 //   node scripts/check.mjs [--slow | --full | --only a,b | --no-tests] [arguments for vitest …]
 //
 // `--slow` runs only the second tier: the two slowest static checks, and the files named *.slow.test.ts. `--only tests`
-// chooses from all files. `--full` runs all, also *.long.test.ts, with DISTKV_TESTS=full for the tests' long forms.
+// chooses from all files. `--full` does too, and sets DISTKV_TESTS=full for the extended tests of the queue.
 // If DISTKV_TEST_REPORT names a file, vitest also writes its results there as JSON.
 import { spawn } from "node:child_process"
 import { dirname, join } from "node:path"
@@ -114,12 +114,10 @@ const passes = async ({ command, finds, live = false, name }) => {
 const [first = "", second = ""] = process.argv.slice(2)
 const mode = ["--slow", "--full", "--only", "--no-tests"].includes(first) ? first : null
 const slowChecks = ["effects", "typed-lint"]
-const only = mode === "--only"
-  ? second.split(",")
-  : mode === "--slow"
-  ? [...slowChecks, "bundle", "build", "tests"]
-  : undefined
-const leftOut = mode === null ? slowChecks : mode === "--no-tests" ? ["scenarios", "bundle", "build", "tests"] : []
+const builtTests = ["bundle", "build", "tests"]
+const stagesOfModes = { "--only": second.split(","), "--slow": [...slowChecks, ...builtTests], "--full": builtTests }
+const only = new Map(Object.entries(stagesOfModes)).get(first)
+const leftOut = mode === null ? slowChecks : mode === "--no-tests" ? ["scenarios", ...builtTests] : []
 const vitestArgs = process.argv.slice(mode === null ? 2 : mode === "--only" ? 4 : 3)
 const otherTier = mode === null ? "**/*.{slow,long}.test.*" : mode === "--slow" ? "**/!(*.slow).test.*" : null
 if (mode === "--full") process.env["DISTKV_TESTS"] = "full"
@@ -127,7 +125,7 @@ const rounds = listRounds([...otherTier === null ? [] : [`--exclude=${otherTier}
 const all = rounds.flat()
 const chosen = all.filter(({ name }) => only?.includes(name) ?? !leftOut.includes(name))
 const usage = "npm test -- [--full | --only a,b | --no-tests] [arguments of vitest …], " +
-  "or one of npm run test:slow, test:full, verify, types, lint, format"
+  "or one of npm run test:slow, test:full, verify"
 if (process.argv.includes("--help")) endWithUsage(usage)
 if (only !== undefined && chosen.length !== only.length) {
   endWithUsage(usage, `the stages are ${all.map(({ name }) => name).join(", ")}`)

@@ -1,29 +1,16 @@
-# The third tier of tests, with a job for each part.
+# Works on the queue of long tests, and commits its record. So each night continues where the last one stopped.
 name: nightly
 on:
   schedule:
     - cron: "17 2 * * *"
   workflow_dispatch:
+concurrency: nightly
 permissions:
   contents: read
 jobs:
-  list:
+  queue:
     runs-on: ubuntu-latest
-    outputs:
-      parts: ${{ steps.list.outputs.parts }}
-    steps:
-      - uses: actions/checkout@v4
-      - run: npm run setup
-      - id: list
-        run: echo "parts=$(npm run --silent test:full -- --list | jq -cnR '[inputs]')" >> "$GITHUB_OUTPUT"
-  part:
-    needs: list
-    runs-on: ubuntu-latest
-    timeout-minutes: 350
-    strategy:
-      fail-fast: false
-      matrix:
-        part: ${{ fromJSON(needs.list.outputs.parts) }}
+    timeout-minutes: 360
     container:
       image: node:24-bookworm # the judges and the check of deploy need Debian 12
       options: --privileged --init # for namespaces and mounts
@@ -33,20 +20,42 @@ jobs:
           fetch-depth: 0 # older releases are installed from the history
       - run: |
           git config --global --add safe.directory "$PWD"
+          git config --global --add safe.directory "$PWD/.git"
           apt-get -qq update
           apt-get -qq install --no-install-recommends bubblewrap chromium fonts-dejavu-core iproute2 nginx \
             openssh-client pkg-config prometheus python3-redis redis-server redis-tools strace systemd valgrind
-      - if: >-
-          contains(fromJSON('["judges", "deploy", "long-forms"]'), matrix.part) ||
-          startsWith(matrix.part, 'chaos') || startsWith(matrix.part, 'fuzz')
-        uses: mamba-org/setup-micromamba@v2
-      - if: matrix.part == 'deploy'
-        run: |
+      - uses: mamba-org/setup-micromamba@v2
+      - run: |
           micromamba create -y -p "$RUNNER_TEMP/tools" -c conda-forge docker-compose etcd \
             kubernetes-client=1.34 kubernetes-server=1.34 minio-server
           echo "$RUNNER_TEMP/tools/bin" >> "$GITHUB_PATH"
-      - if: matrix.part == 'long-forms' || startsWith(matrix.part, 'chaos')
-        run: |
-          micromamba create -y -p "$RUNNER_TEMP/s3" -c conda-forge minio-server
-          echo "$RUNNER_TEMP/s3/bin" >> "$GITHUB_PATH"
-      - run: npm run test:full -- ${{ matrix.part }}
+      - run: npm run test:full -- --minutes 300
+        timeout-minutes: 340
+      - if: always()
+        uses: actions/upload-artifact@v4
+        with:
+          name: results
+          path: |
+            tests/full/record.txt
+            tests/*/results
+  # A job of its own, so that the packages which the tests install never run beside a token that can push.
+  record:
+    needs: queue
+    if: always()
+    runs-on: ubuntu-latest
+    permissions:
+      contents: write
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/download-artifact@v4
+        with:
+          name: results
+          path: ${{ runner.temp }}/results
+      - run: |
+          cp "$RUNNER_TEMP/results/full/record.txt" tests/full/record.txt
+          if git diff --quiet; then exit 0; fi
+          git config user.name "github-actions[bot]"
+          git config user.email "github-actions[bot]@users.noreply.github.com"
+          git commit -m "Record the nightly tests" tests/full/record.txt
+          git pull --rebase
+          git push

@@ -1,27 +1,29 @@
 /** `npm run explore`: measures how well the installed `explore` finds the bugs in `examples/partition-test/bugs`. */
 import { atExit, readOutput, repository } from "@distkv/harness"
-import { appendFileSync, cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
+import { cpSync, mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { availableParallelism, tmpdir } from "node:os"
 import { join, resolve } from "node:path"
 import { endWithUsage, readArguments } from "../../scripts/arguments.mjs"
 import { Project } from "../toolchains/Project.ts"
 
-const usage = `npm run explore -- [--results FILE] [--only PATTERN] [--packed DIRECTORY] [--workers N]
+const usage = `npm run explore -- [--shard I/N] [--only PATTERN] [--packed DIRECTORY] [--workers N]
 
 Each bug must be found from nine of ten fresh seeds, shrink to six steps at most, and repeat in another process.
 Each repair must pass 1,000 runs.
 
-  --results  keep the results there, and continue after an interruption
+  --shard    take every Nth service, from the Ith on
   --packed   take the tarball that npm run pack has written there`
 
 const options = readArguments(usage, {
-  results: { type: "string" },
+  shard: { type: "string", default: "1/1" },
   only: { type: "string" },
   packed: { type: "string" },
   workers: { type: "string" }
 })
 const workers = Number(options.workers ?? availableParallelism())
 if (!Number.isInteger(workers) || workers < 1) endWithUsage(usage, "--workers must be 1 or more")
+const [shard = 0, shards = 0] = options.shard.split("/").map(Number)
+if (!(shard >= 1 && shard <= shards)) endWithUsage(usage, "--shard must be like 1/3")
 
 interface Task {
   readonly kind: "bug" | "repair" | "repeat"
@@ -43,8 +45,7 @@ const limitMs = 4 * 3_600_000
 
 const folder = mkdtempSync(join(tmpdir(), "distkv-explore-"))
 atExit(() => rmSync(folder, { recursive: true, force: true }))
-const file = resolve(options.results ?? join(folder, "results.jsonl"))
-appendFileSync(file, "")
+const file = join(folder, "results.jsonl")
 const packed = resolve(options.packed ?? join(folder, "packed"))
 if (options.packed === undefined) {
   await readOutput([process.execPath, join(repository, "scripts", "pack.mjs"), "--no-parts", "--to", packed])
@@ -68,7 +69,7 @@ const catalogue: Record<"bugs" | "repairs", ReadonlyArray<string>> = JSON.parse(
 const cases = [
   ...catalogue.bugs.map((name): Task => ({ kind: "bug", name })),
   ...catalogue.repairs.map((name): Task => ({ kind: "repair", name }))
-].filter(({ name }) => new RegExp(options.only ?? "").test(name))
+].filter(({ name }, i) => i % shards === shard - 1 && new RegExp(options.only ?? "").test(name))
 if (cases.length === 0) endWithUsage(usage, `no service matches ${options.only}`)
 
 const readFindings = (name: string): ReadonlyArray<Result> =>
@@ -77,11 +78,9 @@ const readFindings = (name: string): ReadonlyArray<Result> =>
 const findRepeat = ({ name, seed }: Result): Result | undefined =>
   readResults({ kind: "repeat", name }).find((result) => result.seed === seed)
 
+await runTasks(cases.flatMap((task) => Array.from({ length: seeds }, () => task)))
 await runTasks(
-  Array.from({ length: seeds }, (_, done) => cases.filter((task) => readResults(task).length <= done)).flat()
-)
-await runTasks(
-  cases.flatMap(({ kind, name }) => kind === "bug" ? readFindings(name) : []).filter((found) => !findRepeat(found))
+  cases.flatMap(({ kind, name }) => kind === "bug" ? readFindings(name) : [])
     .map(({ name, seed, steps }) => ({ kind: "repeat", name, options: { seed, steps } }))
 )
 

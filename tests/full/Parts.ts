@@ -1,52 +1,167 @@
-/** The parts of the third tier of tests. */
-import { releases, system } from "@distkv/harness"
-import { join } from "node:path"
-import { scenarios } from "../chaos/service/Scenarios.ts"
+/** The parts of the queue. Each should take about ten minutes, except for the soaks. */
+import { releases, repository, system } from "@distkv/harness"
+import { readFileSync } from "node:fs"
+import { basename, join } from "node:path"
+import { scenarios as diskScenarios } from "../chaos/disks/Scenarios.ts"
+import { scenarios as platformScenarios } from "../chaos/platforms/Scenarios.ts"
+import { scenarios as serviceScenarios } from "../chaos/service/Scenarios.ts"
+import { scenarios as sizeScenarios } from "../chaos/size/Scenarios.ts"
 import { targets } from "../fuzz/Targets.ts"
+import { readMutants } from "../mutants/list.mjs"
+import { findPlays } from "../simulation/scenarios/tests.mjs"
 
 export interface Part {
   readonly name: string
-  /** The npm script, and its arguments. */
-  readonly script: readonly [name: string, ...args: ReadonlyArray<string>]
-  /** It takes `--results FILE`, and continues from there after an interruption. */
-  readonly keepsResults?: true
-  /** It takes `--from SEED`, and gets fresh seeds unless it continues. */
-  readonly drawsSeeds?: true
+  /** Shell commands, which must all succeed. `$SEED` is a fresh seed. */
+  readonly commands: ReadonlyArray<string>
+  /** "root", "idle" if its time limits need an idle machine, and programs. Without them, it is skipped. */
+  readonly needs?: ReadonlyArray<string>
+  /** The expected duration of a long part that has never run. */
+  readonly minutes?: number
 }
 
-const chaosCommands = system(process.execPath, join(import.meta.dirname, "..", "chaos", "main.ts"), "--list").trim()
-  .split("\n")
+const makePart = (name: string, script: string, ...needs: ReadonlyArray<string>): Part => ({
+  name,
+  commands: [`npm run ${script.replace(" ", " -- ")}`],
+  needs
+})
 
-const lastRelease = [...releases.keys()].at(-1)!
+/** Numbers the slices of one subject, if there are several. */
+const makeSlices = (count: number, make: (index: number) => Part): ReadonlyArray<Part> =>
+  Array.from({ length: count }, (_, i) => ({ ...make(i), name: make(i).name + (count > 1 ? `-${i + 1}` : "") }))
 
-/** Its long form needs the machine for itself. */
-const misuse = "admission/Misuse.long.test.ts"
+/** Divides the items evenly into slices of at most `size`. */
+const divide = <A>(items: ReadonlyArray<A>, size: number, make: (some: Array<A>) => Part): ReadonlyArray<Part> => {
+  const count = Math.ceil(items.length / size)
+  return makeSlices(count, (i) => make(items.filter((_, at) => Math.floor(at * count / items.length) === i)))
+}
 
-/** In the order in which they run. */
+const read = (path: string): string => readFileSync(join(repository, path), "utf8")
+
+const signsOfPrograms = Object.entries({
+  "redis-server": /hasRedisServer|"redis-cli"/,
+  chromium: /chromiumFile/,
+  promtool: /hasPromtool/,
+  minio: /MinIO/
+})
+
+/** The programs without which these files would skip tests. */
+const listNeeds = (files: ReadonlyArray<string>): ReadonlyArray<string> =>
+  signsOfPrograms.flatMap(([program, sign]) => files.some((file) => sign.test(read(file))) ? program : [])
+
+const testFiles = system("git", "-C", repository, "ls-files", "*.test.ts").trim().split("\n")
+const findPackage = (file: string): string => file.split("/")[1]!
+
+/** The files that take their seeds from the harness. The part `judges` runs the one that needs etcd. */
+const seededFiles = testFiles.filter((file) => /\blistSeeds\([^)]/.test(read(file)) && !/etcdProgram/.test(read(file)))
+
+/** These are too long for one part. */
+const seedSlices: Readonly<Record<string, { readonly count: number; readonly seeds: number }>> = {
+  "seeds-redis-storms": { count: 10, seeds: 8 },
+  "seeds-jobs-storms": { count: 4, seeds: 25 }
+}
+
+const seededTests = seededFiles.flatMap((file) => {
+  const name = `seeds-${findPackage(file)}-${basename(file).split(".")[0]!.toLowerCase()}`
+  const slices = seedSlices[name]
+  const variables = `DISTKV_FIRST_SEED=$SEED${slices === undefined ? "" : ` DISTKV_SEEDS=${slices.seeds}`}`
+  const part = { name, commands: [`${variables} npm test -- --full ${file}`], needs: listNeeds([file]) }
+  return makeSlices(slices?.count ?? 1, () => part)
+})
+
+const misuse = "packages/server/test/admission/Misuse.long.test.ts"
+
+/** The other files that do more than in the gate. `Commands.ts` gives each command a process of its own. */
+const extendedFiles = testFiles.filter((file) =>
+  file !== misuse && !seededFiles.includes(file) &&
+  (file.includes(".long.") || /\bisFull\b|DISTKV_TESTS|"(\.|.*\/process)\/Commands\.ts"/.test(read(file)))
+)
+
+const extendedTests = [...Map.groupBy(extendedFiles, (file) => [findPackage(file), ...listNeeds([file])].join("-"))]
+  .flatMap(([name, files]) =>
+    divide(files, 5, (some) => makePart(`extended-${name}`, `test --full ${some.join(" ")}`, ...listNeeds(some)))
+  )
+
+const plays = findPlays(repository)
+
+const mutants = [...Map.groupBy(readMutants().values(), ({ subject }) => subject)].flatMap(([subject, all]) =>
+  divide(all, 25, (some) => {
+    const names = some.map(({ name }) => name)
+    const naming = plays.filter(({ failsWith }) => failsWith.some((name) => names.includes(name)))
+    const files = [...some.flatMap(({ fails }) => fails), ...naming.map(({ path }) => path)]
+    return makePart(`mutants-${subject}`, `mutants --only ${names.join()}`, ...listNeeds(files))
+  })
+)
+
+const makeChaosPart = (name: string, args: string, ...needs: ReadonlyArray<string>): Part =>
+  makePart(name, `chaos ${args}`, "root", "idle", ...needs)
+
+const chaosNeeds: Readonly<Record<string, ReadonlyArray<string>>> = {
+  mixed: ["strace"],
+  disks: ["strace"],
+  platforms: ["minio"],
+  client: ["nginx"],
+  access: ["chromium"]
+}
+
+/** The commands whose scenarios are too many for one part, and the number for each slice. */
+const chaosSlices = new Map([
+  ["disks", { names: [...diskScenarios.keys()], size: 1 }],
+  ["size", { names: [...sizeScenarios.keys()], size: 1 }],
+  ["platforms", { names: [...platformScenarios.keys()], size: 4 }]
+])
+
+const chaosCommands = system(process.execPath, join(repository, "tests/chaos/main.ts"), "--list").trim().split("\n")
+
+const chaos = chaosCommands.flatMap((command) => {
+  const make = (only: ReadonlyArray<string>): Part =>
+    makeChaosPart(`chaos-${command}`, [command, ...only].join(" --only "), ...chaosNeeds[command] ?? [])
+  const slices = chaosSlices.get(command)
+  return slices === undefined ? make([]) : divide(slices.names, slices.size, make)
+})
+
+/** The scenarios of jobs share a part, and so do those that differ only in their heap. */
+const nameServicePart = (scenario: string): string =>
+  ["updates", "kill", "crash"].includes(scenario) ? "jobs" : scenario.replace(/-(256|4096)$/, "")
+
+const services = Array.from(Map.groupBy(serviceScenarios.keys(), nameServicePart), ([name, scenarios]): Part => ({
+  name,
+  commands: scenarios.map((scenario) => `npm run chaos -- service --only ${scenario}`),
+  needs: [
+    "root",
+    "idle",
+    ...name.startsWith("effect-") ? ["chromium"] : [],
+    ...name === "effect-bucket" ? ["minio"] : [],
+    ...name === "redis-copy" ? ["redis-server"] : []
+  ]
+}))
+
+const simulations = Object.entries({ failovers: 200, replicas: 100, deployments: 100, bucket: 300, clients: 100 })
+  .map(([kind, seeds]) => makePart(`sim-${kind}`, `sim --${kind} --seeds ${seeds} --from $SEED`))
+
 export const parts: ReadonlyArray<Part> = [
-  { name: "long-forms", script: ["test", "--full", `--exclude=**/${misuse}`] },
-  { name: "misuse", script: ["test", "--full", misuse] },
-  { name: "sim-nodes", script: ["sim", "--seeds", "1000"], drawsSeeds: true, keepsResults: true },
-  { name: "sim-failovers", script: ["sim", "--failovers", "--seeds", "200"], drawsSeeds: true },
-  { name: "sim-replicas", script: ["sim", "--replicas", "--seeds", "100"], drawsSeeds: true },
-  { name: "sim-deployments", script: ["sim", "--deployments", "--seeds", "100"], drawsSeeds: true },
-  { name: "sim-bucket", script: ["sim", "--bucket", "--seeds", "300"], drawsSeeds: true },
-  { name: "sim-clients", script: ["sim", "--clients", "--seeds", "100"], drawsSeeds: true },
-  { name: "explore", script: ["explore"], keepsResults: true },
-  ...targets.map(({ name }): Part => ({ name: `fuzz-${name}`, script: ["fuzz", name] })),
-  { name: "mutants", script: ["mutants"], keepsResults: true },
-  { name: "scenarios", script: ["scenarios", "--prove"] },
-  ...[...releases.keys()].map((old): Part => ({ name: `upgrade-${old}`, script: ["mixed", "--old", old] })),
-  ...chaosCommands.map((name): Part => ({ name: `chaos-${name}`, script: ["chaos", name] })),
-  ...[...scenarios.keys()].map((name): Part => ({
-    name: `jobs-${name}`,
-    script: ["chaos", "service", "--only", name]
-  })),
-  { name: "soak", script: ["chaos", "service", "--minutes", "60", "--container", "512"] },
-  { name: "meter", script: ["bench", "meter", "--against", lastRelease, "--again"] },
-  { name: "judges", script: ["judges"] },
-  { name: "runtimes", script: ["runtimes"] },
-  { name: "toolchains", script: ["toolchains"] },
-  { name: "site", script: ["docs"] },
-  { name: "deploy", script: ["deploy:check"] }
+  ...extendedTests,
+  makePart("extended-misuse", `test --full ${misuse}`, "idle"),
+  ...seededTests,
+  ...simulations,
+  // Only a thousand seeds in one run can show that an event has become too rare.
+  { ...makePart("soak-sim", "sim --seeds 1000 --from $SEED"), minutes: 60 },
+  ...makeSlices(8, (i) => makePart("explore", `explore --shard ${i + 1}/8`)),
+  ...targets.map(({ name }) => makePart(`fuzz-${name}`, `fuzz ${name}`)),
+  ...mutants,
+  ...[...releases.keys()].map((old) => makePart(`upgrade-${old}`, `mixed --old ${old}`)),
+  ...chaos,
+  ...services,
+  { ...makeChaosPart("soak-service", "service --minutes 60 --container 512"), minutes: 65 },
+  makePart("meter", `bench meter --against ${[...releases.keys()].at(-1)!} --again`, "valgrind"),
+  makePart("judges", "judges", "idle", "micromamba"),
+  makePart("runtimes", "runtimes"),
+  makePart("toolchains", "toolchains", "idle", "redis-cli"),
+  makePart("site", "docs"),
+  makePart("deploy", "deploy:check", "root", "idle", "docker-compose", "kube-apiserver", "minio")
 ]
+
+if (new Set(parts.map(({ name }) => name)).size < parts.length) throw new Error("two parts have the same name")
+for (const name of Object.keys(seedSlices)) {
+  if (!parts.some((part) => part.name === `${name}-1`)) throw new Error(`the test file of ${name} is gone`)
+}

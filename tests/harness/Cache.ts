@@ -7,11 +7,12 @@ import { Violation } from "./Waiting.ts"
 
 export const cacheFolder: string = join(process.env["XDG_CACHE_HOME"] || join(homedir(), ".cache"), "distkv-judges")
 
+export const hasTool = (tool: string): boolean =>
+  (process.env["PATH"] ?? "").split(delimiter).some((folder) => existsSync(join(folder, tool)))
+
 /** Throws unless the program is on the `PATH`. */
 export const needTool = (tool: string, remedy: string): void => {
-  if (!(process.env["PATH"] ?? "").split(delimiter).some((folder) => existsSync(join(folder, tool)))) {
-    throw new Violation(`${tool} is missing: ${remedy}`)
-  }
+  if (!hasTool(tool)) throw new Violation(`${tool} is missing: ${remedy}`)
 }
 
 export const putOnPath = (folder: string): void => {

@@ -48,14 +48,14 @@ export interface Checkout {
   readonly remove: () => void
 }
 
-/** Unpacks a version or commit into a temporary directory, and installs what its lockfile names. */
+/** Clones a version or commit into a temporary directory, and installs what its lockfile names. */
 export const checkOut = (revision: string): Checkout => {
   const commit = findCommit(revision)
   if (commit === undefined) throw new Error(describeUnknownRevision(revision))
   const root = mkdtempSync(join(tmpdir(), "distkv-checkout-"))
   const remove = atExit(() => rmSync(root, { force: true, recursive: true, maxRetries: 10 }))
-  const archive = execFileSync("git", ["archive", commit], { cwd: repository, maxBuffer: 2 ** 30 })
-  execFileSync("tar", ["-x", "-C", root], { input: archive })
+  execFileSync("git", ["clone", "--quiet", "--shared", "--no-checkout", repository, root])
+  execFileSync("git", ["checkout", "--quiet", "--detach", commit], { cwd: root })
   execFileSync(process.execPath, [join(root, "scripts", "run.mjs"), "--install-only"], { stdio: ["ignore", 2, 2] })
   return { root, program: programIn(root), remove }
 }

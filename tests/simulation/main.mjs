@@ -2,7 +2,7 @@
 // Runs simulated clusters, one per seed, on all cores:
 //
 //   npm run sim -- [--seeds N] [--minutes M] [--from S] [--nodes N] [--ms N] [--off class,class] [--no-shrink]
-//   npm run sim -- --results FILE [--seeds N] [--hours H] [--minutes M]
+//   npm run sim -- --hours H
 //   npm run sim -- --seeds N --twice
 //   npm run sim -- --power-cuts N
 //   npm run sim -- --failovers [--seeds N] [--from S]
@@ -12,10 +12,9 @@
 //   npm run sim -- --replacements N [--from S]
 //   npm run sim -- --clients [--seeds N] [--from S] | [--replay SEED]
 //
-// Without `--seeds`, it runs until it reaches the given minutes, simulated hours or power cuts. With a results file, a
-// later call resumes where the last one stopped, for whatever reason. Seeds, hours and power cuts then count over all
-// calls, and minutes for this call only. `--twice` runs each seed twice and compares the two executions. A thousand
-// runs or more must also cover every class of faults, every change of role, and every message in every role.
+// Without `--seeds`, it runs until it reaches the given minutes, simulated hours or power cuts. `--twice` runs each
+// seed twice and compares the two executions. A thousand runs or more must also cover every class of faults, every
+// change of role, and every message in every role.
 //
 // A seed determines its whole run. The first violation of an invariant is shrunk, and printed with its last events and
 // the command that replays it. The exit status is then 1. `--replay` runs one token and prints its full timeline.
@@ -29,9 +28,9 @@ import { availableParallelism } from "node:os"
 import { fileURLToPath } from "node:url"
 import { parseNumber, readArguments } from "../../scripts/arguments.mjs"
 import { Pool } from "./pool.mjs"
-import { Results } from "./results.mjs"
+import { Totals } from "./totals.mjs"
 
-const usage = "npm run sim -- [--seeds N] [--minutes M] [--hours H] [--results FILE] [--from S] [--nodes N] [--ms N] " +
+const usage = "npm run sim -- [--seeds N] [--minutes M] [--hours H] [--from S] [--nodes N] [--ms N] " +
   "[--off class,class] [--workers N] [--no-shrink] [--twice] | --power-cuts N | --failovers | --replay TOKEN | " +
   "--replicas [--founding] | --replacements N | --bucket | --deployments | --clients"
 
@@ -39,7 +38,6 @@ const options = readArguments(usage, {
   seeds: { type: "string" },
   minutes: { type: "string" },
   hours: { type: "string" },
-  results: { type: "string" },
   "power-cuts": { type: "string" },
   failovers: { type: "boolean", default: false },
   twice: { type: "boolean", default: false },
@@ -121,30 +119,29 @@ const replay = async (/** @type {string} */ token) => {
 }
 
 /** Yields seeds until a limit is reached or a signal arrives. */
-const seeds = function*(/** @type {Results} */ results) {
+const seeds = function*(/** @type {Totals} */ totals) {
   const limit = (/** @type {string | undefined} */ value) => value === undefined ? Infinity : Number(value)
   const { hours, minutes } = options
   const cuts = limit(options["power-cuts"])
   const isBounded = [minutes, hours, options["power-cuts"]].some((value) => value !== undefined)
   const count = options.seeds === undefined && !isBounded ? 200 : limit(options.seeds)
-  const { totals } = results
+  let taken = 0
   let isEnded = false
   const end = () => void (isEnded = true)
   process.once("SIGINT", end).once("SIGTERM", end)
   while (
-    !isEnded && results.taken < count && totals.secondsNow < limit(minutes) * 60 &&
+    !isEnded && taken < count && totals.seconds < limit(minutes) * 60 &&
     totals.simulatedHours < limit(hours) && totals.sums.powerCuts < cuts
-  ) yield results.take()
+  ) yield Number(options.from) + taken++
 }
 
 const many = async () => {
-  const results = new Results(options.results, { from: Number(options.from), kind })
-  const { totals } = results
+  const totals = new Totals()
   const pool = new Pool(options.workers === undefined ? availableParallelism() : Math.max(1, Number(options.workers)))
   /** @type {Array<SimReport>} */
   const bad = []
   let shownAt = 0
-  await pool.drain(seeds(results), async (seed) => {
+  await pool.drain(seeds(totals), async (seed) => {
     const token = `${seed}${kind}`
     let report = await pool.run({ token })
     if (options.twice) {
@@ -153,20 +150,19 @@ const many = async () => {
         report = { ...report, violation: { invariant: "I26", message: "the two executions differ", at: 0 } }
       }
     }
-    results.add(seed, report)
+    totals.add(report)
     if (report.violation !== null) {
       bad.push(report)
       console.log(`${process.stdout.isTTY ? "\r\u001b[2K" : ""}${line(report)}`)
     }
     if (process.stdout.isTTY) process.stdout.write(`\r\u001b[2K${totals.progress()}`)
-    else if (totals.secondsNow - shownAt > 30) {
-      shownAt = totals.secondsNow
+    else if (totals.seconds - shownAt > 30) {
+      shownAt = totals.seconds
       console.log(totals.progress())
     }
   })
-  results.save()
   console.log(`${process.stdout.isTTY ? "\r\u001b[2K" : ""}${totals.progress()}`)
-  console.log([totals.summary(), ...results.calls()].join("\n"))
+  console.log(totals.summary())
   if (options.twice) {
     console.log(`${totals.runs} seeds run twice: ${totals.violations === 0 ? "identical" : "NOT identical"}`)
   }

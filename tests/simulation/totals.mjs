@@ -17,8 +17,6 @@ const added = /** @type {const} */ ([
   "entries"
 ])
 
-const maps = /** @type {const} */ (["faults", "transitions", "meetings", "happenings"])
-
 export class Totals {
   constructor() {
     this.began = performance.now()
@@ -46,31 +44,6 @@ export class Totals {
     this.slowest = { token: "", recovery: 0 }
     /** The violations, as `token: invariant message`. @type {Array<string>} */
     this.violated = []
-    /** Seconds of earlier calls. */
-    this.secondsBefore = 0
-  }
-
-  /**
-   * Restores the result of `toJSON`; new totals for null.
-   * @param {any} saved
-   */
-  static from(saved) {
-    const totals = new Totals()
-    if (saved === null) return totals
-    totals.runs = saved.runs
-    totals.violations = saved.violations
-    totals.violated = saved.violated
-    totals.secondsBefore = saved.seconds
-    totals.slowest = saved.slowest
-    Object.assign(totals.sums, saved.sums)
-    for (const name of maps) addCounts(totals[name], saved[name] ?? {})
-    return totals
-  }
-
-  toJSON() {
-    const { runs, seconds, slowest, sums, violated, violations } = this
-    const counts = Object.fromEntries(maps.map((name) => [name, Object.fromEntries(this[name])]))
-    return { runs, violations, violated, seconds, slowest, sums, ...counts }
   }
 
   /** @param {SimReport} report */
@@ -89,14 +62,8 @@ export class Totals {
     if (recovery > this.slowest.recovery) this.slowest = { token: report.token, recovery }
   }
 
-  /** Of this call. */
-  get secondsNow() {
-    return (performance.now() - this.began) / 1000
-  }
-
-  /** Over all calls. */
   get seconds() {
-    return this.secondsBefore + this.secondsNow
+    return (performance.now() - this.began) / 1000
   }
 
   get simulatedHours() {

@@ -49,8 +49,8 @@ const faults: Readonly<Record<string, Fault>> = {
   delayCommits: ({ sim }, id) => sim.ids.forEach((other) => sim.network.clog(id, other, 6000)),
   resetLanes: ({ lanes }, id) => lanes.reset(id),
   killThread: ({ deadRunners }, id) => void deadRunners.add(id),
-  jumpClock: ({ sim }, id, random) => sim.node(id).host?.jumpWallClock(random.int(-3000, 3000)),
-  stallDisk: ({ sim }, id) => sim.node(id).disk.logDevice.hang(),
+  clockJump: ({ sim }, id, random) => sim.node(id).host?.jumpWallClock(random.int(-3000, 3000)),
+  hangDisk: ({ sim }, id) => sim.node(id).disk.logDevice.hang(),
   fillDisks: ({ sim }) => sim.nodes.forEach(({ disk }) => void (disk.spaceLeft = 0))
 }
 
@@ -148,7 +148,7 @@ it.for(listSeeds(isFull ? 60 : 2))(
       cluster,
       workload,
       random,
-      Object.keys(faults).filter((name) => name !== "changeVoters" && name !== "stallDisk")
+      Object.keys(faults).filter((name) => name !== "changeVoters" && name !== "hangDisk")
     )
     assertOutcome(cluster, workload)
     // Where subscribers stay connected, a run may disturb no client at all.
@@ -196,10 +196,10 @@ it.for(listSeeds(isFull ? 40 : 1))("seed %i: stalled owners lose nothing (I190)"
   const [cluster, workload, random] = begin(seed, { without: [] })
   workload.mustStayOpen = true
   cluster.sim.run(random.between(200, 500))
-  faults["stallDisk"]!(cluster, cluster.awaitOwner(), random)
+  faults["hangDisk"]!(cluster, cluster.awaitOwner(), random)
   cluster.sim.until("a deposed owner (I208)", () => cluster.logged.some((line) => line.includes("no progress")), 5000)
   cluster.sim.run(random.pick([0, 5, 50, 500]))
-  play(cluster, workload, random, [random.pick(["stallDisk", "transfer", "resetLanes", "killAfterCommit", "pause"])])
+  play(cluster, workload, random, [random.pick(["hangDisk", "transfer", "resetLanes", "killAfterCommit", "pause"])])
   assertOutcome(cluster, workload)
 })
 

@@ -7,7 +7,7 @@ import { readFinalState } from "../audit/FinalState.ts"
 import type { ChaosNode } from "../cluster/ChaosNode.ts"
 import { Cluster } from "../cluster/Cluster.ts"
 import { commonHelp, parsePositive, prepareRun, readOptions } from "../run/Options.ts"
-import { atMost, conclude, type Figure, info } from "../run/Report.ts"
+import { atMost, conclude, type Figure, info, isPassed } from "../run/Report.ts"
 
 const help = `npm run chaos -- resets [options]: one reset link causes no election, and many lose nothing
 
@@ -96,7 +96,10 @@ export const resets = async (args: ReadonlyArray<string>): Promise<void> => {
   } catch (error) {
     problems.push(describeError(error))
   }
-  if (problems.length > 0) config.keep()
+  // The links return at once, so even after an election each call has time to succeed.
+  const failed = cluster.calls.filter(({ outcome }) => outcome._tag !== "Answered")
+  figures.push(atMost("failed calls", failed.length, 0, ""))
+  if (!isPassed({ figures, problems })) config.keep()
   const counts: Record<string, number> = {}
   for (const { outcome } of cluster.calls) {
     const name = outcome._tag === "Answered" ? "answered" : outcome.code

@@ -1,8 +1,9 @@
 /** `distkv/register` in the other Node processes around a service. */
 import { drawPort, until } from "@distkv/harness"
 import { existsSync, readFileSync } from "node:fs"
+import { text } from "node:stream/consumers"
 import { assert, expect, it, onTestFinished } from "vitest"
-import { exchange } from "../redis/Sockets.ts"
+import { connectSocket } from "../redis/Sockets.ts"
 import { client, Project, register } from "./Project.ts"
 
 const NODE_OPTIONS = register.join(" ")
@@ -54,8 +55,10 @@ if (${how !== "at once"}) process.stdin.resume()`,
   await starter.ended
   const readOwner = (): unknown => JSON.parse(readFileSync(project.path("data/operator.socket"), "utf8")).pid
   await until("the takeover", 60_000, () => readOwner() === pid || undefined)
-  const replies = await exchange({ redisUrl: project.redis.REDIS_URL! }, "AUTH sesame", "INCR n")
-  assert.deepStrictEqual(replies, ["+OK", ":2"])
+  // The client keeps its side open. Otherwise a node that is still starting may take it for one that has given up.
+  const socket = connectSocket({ redisUrl: project.redis.REDIS_URL! })
+  socket.write("AUTH sesame\r\nINCR n\r\nQUIT\r\n")
+  assert.strictEqual(await text(socket), "+OK\r\n:2\r\n+OK\r\n")
 })
 
 it.for<[ReadonlyArray<string>, string]>([

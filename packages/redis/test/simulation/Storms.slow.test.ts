@@ -71,9 +71,8 @@ const begin = (seed: number, { learners = 0, ...options }: Shape = {}): [RedisCl
     clocks: () => ({ wallOffsetMs: random.int(-3000, 3000) }),
     ...options
   })
-  // These check the store's past for every key that ever was, which makes a run ten times as long. So only some seeds
-  // of the third tier have them.
-  if (!isFull || seed % 50 > 2) { for (const id of ["I37", "I46"] as const) cluster.sim.view.omit(id) }
+  // Even with samples of the keys, the checks of the history are too slow for the gate. The queue has them.
+  if (!isFull) { for (const id of ["I37", "I46"] as const) cluster.sim.view.omit(id) }
   cluster.lanes.delayMs = random.pick([0.5, 5, 20])
   ClosedLinks.of(cluster.sim).vary()
   const owner = cluster.awaitOwner()

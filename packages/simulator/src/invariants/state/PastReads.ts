@@ -9,7 +9,7 @@ import {
   type StateMachine
 } from "@distkv/core/internal/simulator"
 import type { StoredEntry } from "../../clients/StoredEntries.ts"
-import { StoreMoments } from "../../clients/StoreMoments.ts"
+import { sampleSize, StoreMoments } from "../../clients/StoreMoments.ts"
 import type { GlobalView } from "../GlobalView.ts"
 import type { Invariant } from "../Invariant.ts"
 import { textOf } from "./AppliedHistory.ts"
@@ -75,7 +75,7 @@ interface Counts {
 
 /** Part of the turns after which a node's past is read. */
 const readChance = 0.05
-/** Each read covers all keys, so a store with more than these is read less often. */
+/** A range or count also passes over deleted keys, so a store with more than these is read less often. */
 const manyKeys = 1000
 
 export const pastReads = (world: GlobalView): Invariant => {
@@ -84,7 +84,7 @@ export const pastReads = (world: GlobalView): Invariant => {
 
   const compareKeys = (node: string, machine: EntrySource, at: Revision) => {
     const entries = model.moments[at]?.entries
-    for (const key of model.keys) {
+    for (const key of model.sampleKeys(at, random)) {
       const [found, expected] = [shown(readKey(machine, key as Key, at)), shown(entries?.get(key))]
       if (found !== expected) world.violate("I37", `at ${at}, ${node} has ${key}=${found}, but it was ${expected}`)
     }
@@ -92,11 +92,14 @@ export const pastReads = (world: GlobalView): Invariant => {
 
   const compareRange = (node: string, machine: EntrySource, at: Revision) => {
     const [reverse, prefix] = [random.chance(0.5), random.pick([null, "k", "m/"])]
-    const entries = [...model.moments[at]?.entries ?? []]
+    const all = [...model.moments[at]?.entries ?? []]
       .filter(([key]) => prefix === null || key.startsWith(prefix))
       .sort(byBytes)
+    const first = random.int(0, Math.max(0, all.length - sampleSize))
+    const entries = all.slice(first, first + sampleSize)
+    const [from, to] = [first === 0 ? null : all[first]![0], all[first + sampleSize]?.[0] ?? null]
     const expected = shownAll(reverse ? entries.reverse() : entries)
-    const scan = { from: null, to: null, prefix, reverse, keysOnly: false }
+    const scan = { from, to, prefix, reverse, keysOnly: false }
     const found = shownAll(readRange(machine, scan, at).map((entry) => [entry.key, entry]))
     if (found !== expected) world.violate("I37", `at ${at}, ${node} has ${found}, but there was ${expected}`)
   }

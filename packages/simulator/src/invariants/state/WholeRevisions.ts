@@ -7,6 +7,7 @@ import { textOf } from "./AppliedHistory.ts"
 
 export const wholeRevisions = (world: GlobalView): Invariant => {
   const model = new StoreMoments(world.applied.commands)
+  const random = world.world.random.fork("I46")
   /** The last revision that was checked on each node. */
   const checked = new Map<NodeId, number>()
   return {
@@ -23,7 +24,7 @@ export const wholeRevisions = (world: GlobalView): Invariant => {
       for (let at = Math.max(last, readableFrom, revision - 20) + 1; at <= revision; at++) {
         const moment = model.moments[at]
         if (moment?.made?.command._tag.endsWith("Txn") !== true) continue
-        const found = [...model.keys].flatMap((key) => {
+        const found = [...model.sampleKeys(at, random)].flatMap((key) => {
           const event = machine.eventAt(at as Revision, key as Key)
           return event === undefined ? [] : [event]
         })

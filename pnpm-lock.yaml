@@ -586,6 +586,9 @@ importers:
         specifier: workspace:*
         version: link:../core
     devDependencies:
+      '@distkv/harness':
+        specifier: workspace:*
+        version: link:../../tests/harness
       '@effect/vitest':
         specifier: 4.2.1
         version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))

@@ -1,9 +1,10 @@
 /** Random runs with all faults, to which the clients of counters are added. `DISTKV_SEEDS` is the number of seeds. */
+import { isFull, listSeeds } from "@distkv/harness"
 import { drawPlan, simulatePlan } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { baseline, feature, ownFeatures } from "../../src/domain/Features.ts"
 
-const seeds = Number(process.env["DISTKV_SEEDS"] ?? (process.env["DISTKV_TESTS"] === "full" ? 50 : 2))
+const seeds = listSeeds(isFull ? 50 : 2)
 
 // fails-with: summed-calls-get-one-value
 it.each([
@@ -13,7 +14,7 @@ it.each([
   ["members of 0.1.0", baseline, "increment by modify"]
 ])("counters return no value twice within a window, beginning with %s", (_, features, way) => {
   const happened = new Set<string>()
-  for (let seed = 1; seed <= seeds; seed++) {
+  for (const seed of seeds) {
     const plan = drawPlan(features + seed, { nodes: 3, faultMs: 6000 })
     const { happenings, timeline, violation } = simulatePlan({
       ...plan,

@@ -1,13 +1,14 @@
 /** I140: random runs that upgrade older members and roll them back. `DISTKV_SEEDS` is the number of seeds. */
+import { isFull, listSeeds } from "@distkv/harness"
 import { drawPlan, simulatePlan } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { ownFeatures } from "../../src/domain/Features.ts"
 
-const seeds = Number(process.env["DISTKV_SEEDS"] ?? (process.env["DISTKV_TESTS"] === "full" ? 50 : 12))
+const seeds = listSeeds(isFull ? 50 : 12).map((seed) => seed + 1)
 
 it("the level rises only when no older member is left", () => {
   const happened = new Set<string>()
-  for (let seed = 2; seed < 2 + seeds; seed++) {
+  for (const seed of seeds) {
     const plan = drawPlan(seed, { nodes: 3, faultMs: 6000 })
     const { happenings, timeline, violation } = simulatePlan({
       ...plan,

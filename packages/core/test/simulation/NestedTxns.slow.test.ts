@@ -1,4 +1,5 @@
 /** Nested txns on the nodes of a simulated cluster. `DISTKV_SEEDS` is the number of seeds. */
+import { isFull, listSeeds } from "@distkv/harness"
 import { SimCluster } from "@distkv/simulator"
 import { drawPlan, simulatePlan } from "@distkv/simulator/internal"
 import { followersOf, leaderOf, record, set, tagOf } from "@distkv/simulator/internal/calls"
@@ -9,7 +10,7 @@ import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import { findNodeCalls } from "../../src/service/backend/NodeCalls.ts"
 import { Guard, Op } from "../../src/Txn.ts"
 
-const seeds = Number(process.env["DISTKV_SEEDS"] ?? (process.env["DISTKV_TESTS"] === "full" ? 30 : 2))
+const seeds = listSeeds(isFull ? 30 : 2)
 const older = ownFeatures & ~feature.nestedTxns
 
 const create = DistKv.use((kv) =>
@@ -57,7 +58,7 @@ describe("a nested txn", () => {
     "keeps I131 under faults, from %s",
     (_, features) => {
       let calls = 0
-      for (let seed = 1; seed <= seeds; seed++) {
+      for (const seed of seeds) {
         const plan = drawPlan(seed + (features === older ? 1000 : 0), { nodes: 3, faultMs: 6000 })
         const { happenings, timeline, violation } = simulatePlan({
           ...plan,

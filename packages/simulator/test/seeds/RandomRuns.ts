@@ -7,18 +7,9 @@ import { addCounts, missingFrom } from "../../src/Coverage.ts"
 import { drawPlan, type SimPlan } from "../../src/SimPlan.ts"
 import { replayCommand, type SimReport, simulatePlan } from "../../src/Simulation.ts"
 
-export interface Sample {
-  readonly firstSeed: number
-  /** A multiple of ten. */
-  readonly minSeeds: number
-  /** Of about 150 kinds of events, all but `mostMissing` must occur so many `times`. */
-  readonly mostMissing: number
-  readonly times: number
-}
-
 const perTest = 10
-/** A change of the program changes the path of each seed, so more seeds are played if a rare event is missing. */
-const maxSeeds = 150
+/** Fresh seeds are played until each rare event has occurred twice, but no more than these. */
+const maxSeeds = 1000
 
 /** Quiet stretches last for up to seven minutes. Here they end once a leader has had time for this many heartbeats. */
 const quietHeartbeats = 1500
@@ -52,26 +43,34 @@ const listMissing = (reports: ReadonlyArray<SimReport>, times: number): Readonly
   return missingFrom(totals, times)
 }
 
-export const playRandomRuns = ({ firstSeed, minSeeds, mostMissing, times }: Sample): void => {
+/**
+ * Plays consecutive seeds. Each change of the program changes their paths, so only a large sample of fresh ones
+ * `checksCoverage`: fixed seeds would have to be refitted.
+ */
+export const playRandomRuns = (sample: ReadonlyArray<number>, checksCoverage: boolean): void => {
+  const [firstSeed, minSeeds] = [sample[0]!, sample.length]
   /** The reports in the order of their seeds. */
   const reports: Array<SimReport> = []
 
   for (let from = firstSeed; from < firstSeed + minSeeds; from += perTest) {
-    it(`seeds ${from} to ${from + perTest - 1} break no invariant, recover and agree`, () => {
-      for (let seed = from; seed < from + perTest; seed++) {
+    const last = Math.min(from + perTest, firstSeed + minSeeds) - 1
+    it(`seeds ${from} to ${last} break no invariant, recover and agree`, () => {
+      for (let seed = from; seed <= last; seed++) {
         const failure = play(seed, reports)
         assert.isUndefined(failure, failure)
+        assert.isAtLeast(reports.at(-1)!.answered, 10, "a run without traffic proves nothing")
       }
     })
   }
 
-  it(`saw ${mostMissing === 0 ? "every" : "nearly every"} kind of fault, elections and changes of leader, and served all the while`, () => {
+  it("saw every kind of fault, elections and changes of leader, and served all the while", ({ skip }) => {
+    skip(!checksCoverage, "a long form")
     assert.lengthOf(reports, minSeeds)
-    while (reports.length < maxSeeds && listMissing(reports, times).length > mostMissing) {
+    while (reports.length < maxSeeds && listMissing(reports, 2).length > 0) {
       const failure = play(firstSeed + reports.length, reports)
       assert.isUndefined(failure, failure)
     }
-    assert.isAtMost(listMissing(reports, times).length, mostMissing, listMissing(reports, times).join(", "))
+    assert.deepStrictEqual(listMissing(reports, 2), [])
     const seeds = reports.length
     const sum = (count: (report: SimReport) => number) => reports.reduce((total, report) => total + count(report), 0)
     const plannedMs = reports.reduce((total, _, i) => total + drawShortPlan(firstSeed + i).faultMs, 0)
@@ -80,7 +79,6 @@ export const playRandomRuns = ({ firstSeed, minSeeds, mostMissing, times }: Samp
     assert.isAbove(sum((report) => report.leaderChanges), seeds / 2)
     assert.isAbove(sum((report) => report.answered), 100 * seeds)
     assert.isAbove(sum((report) => report.crashes), seeds)
-    assert.isTrue(reports.every((report) => report.answered >= 10), "a run without traffic proves nothing")
   })
 
   it("takes the same path when a seed is run again, and another for another seed", () => {

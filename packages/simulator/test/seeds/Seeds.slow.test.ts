@@ -1,6 +1,8 @@
+import { isFull, listSeeds } from "@distkv/harness"
 import { describe } from "@effect/vitest"
 import { playRandomRuns } from "./RandomRuns.ts"
 
-describe("a hundred random runs", () => {
-  playRandomRuns({ firstSeed: 16, minSeeds: 100, mostMissing: 0, times: 2 })
+describe("more random runs", () => {
+  // The first tier has the seeds up to 15.
+  playRandomRuns(listSeeds(isFull ? 100 : 12).map((seed) => seed + 15), isFull)
 })

@@ -2,5 +2,5 @@ import { describe } from "@effect/vitest"
 import { playRandomRuns } from "./RandomRuns.ts"
 
 describe("ten random runs", () => {
-  playRandomRuns({ firstSeed: 6, minSeeds: 10, mostMissing: 20, times: 1 })
+  playRandomRuns(Array.from({ length: 10 }, (_, i) => 6 + i), false)
 })

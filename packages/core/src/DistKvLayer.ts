@@ -2,7 +2,7 @@
 import { type Config, Duration, Effect, Layer, type Scope } from "effect"
 import { DistKv } from "./DistKv.ts"
 import { requireConfiguredBackup, settingsConfig } from "./DistKvConfig.ts"
-import { type StartError } from "./DistKvError.ts"
+import { type InvalidRequest, type StartError } from "./DistKvError.ts"
 import {
   backupSettings,
   clockSettings,
@@ -36,12 +36,19 @@ import * as Service from "./service/Service.ts"
 /** How long a node waits for a stalled disk if `commitTimeout` is not set. Most stalls of cloud volumes end sooner. */
 const longestStall = Duration.minutes(5)
 
+/** The settings with which a node runs, including the automatic ones. */
+export const resolveNodeSettings = Effect.fnUntraced(function*(
+  input: SettingsInput
+): Effect.fn.Return<RaftNode.NodeSettings, InvalidRequest> {
+  const skipsBeats = (input.heartbeat ?? null) === null
+  const checked = yield* checkSettings({ ...input, commitTimeout: input.commitTimeout ?? longestStall })
+  return { ...checked, countDowntime: input.countDowntime === true, skipsBeats }
+})
+
 const make = Effect.fnUntraced(function*(
   input: SettingsInput
 ): Effect.fn.Return<DistKv["Service"], StartError, Scope.Scope | Transport | LogStore | StateStore> {
-  const skipsBeats = (input.heartbeat ?? null) === null
-  const checked = yield* checkSettings({ ...input, commitTimeout: input.commitTimeout ?? longestStall })
-  const settings = { ...checked, countDowntime: input.countDowntime === true, skipsBeats }
+  const settings = yield* resolveNodeSettings(input)
   const known = { ...nodeSettings, ...replicaSettings, ...platformSettings, ...backupSettings, limits: true }
   yield* warnOfUnknownOptions("settings", input, { ...known, ...clockSettings })
   yield* warnOfUnknownOptions("settings.limits", input.limits, limitSettings)

@@ -114,12 +114,11 @@ export const nodeSettings = {
     flag: "Start an election after this long without a leader"
   }),
   /** How often the leader sends heartbeats. Unless it is set, a quiet cluster has only three per election timeout. */
-  heartbeat: Setting.duration({
-    minimum: "5 millis",
-    maximum: "10 seconds",
-    default: "100 millis",
-    flag: "How often the leader sends heartbeats; unless it is set, a quiet cluster has only three per election timeout"
-  }),
+  heartbeat: {
+    ...Setting.duration({ minimum: "5 millis", maximum: "10 seconds", default: "100 millis" }),
+    flag: "How often the leader sends heartbeats " +
+      "(default: automatic, which is 100ms, and three per election timeout in a quiet cluster)"
+  },
   /**
    * How much faster one member's monotonic clock may run than another's, as a fraction (0.01 is 1%). With this bound, a
    * leader serves `lease` reads without contacting other nodes. Null disables leases. It must be the same on all
@@ -143,8 +142,8 @@ export const nodeSettings = {
    */
   checkpointBytes: Setting.bytes(8 * MiB),
   /**
-   * The node stops if a log commit takes longer. Unless you set it, that holds only while a node on LMDB closes, and a
-   * running node waits five minutes. If the store has its own limit, the lower one applies.
+   * The node stops if a log commit takes longer. If the store has its own limit, the lower one applies.
+   * Default: automatic, which is 5 minutes, and 10 s while a node on LMDB closes.
    */
   commitTimeout: Setting.duration({ minimum: "100 millis", maximum: "10 minutes", default: "10 seconds" })
 }
@@ -259,7 +258,8 @@ export const startSettings = {
       `a whole number from 1 to ${maxVoters}`,
       (value) => value >= 1 && value <= maxVoters
     ),
-    flag: "The number of voters that replicas keep (default with --peers: 3; with --join: that of the cluster)"
+    flag: "The number of voters that replicas keep " +
+      "(default: automatic, which is 3 with --peers, and that of the cluster with --join)"
   })
 }
 
@@ -267,7 +267,7 @@ export const startSettings = {
 export interface PeersStart {
   /** The `host:port` of the replicas. A name stands for all its addresses. This replica may be among them. */
   readonly peers: ReadonlyArray<string>
-  /** The number of voters, 1 to 15. Further replicas are learners. Default: 3. */
+  /** The number of voters, 1 to 15. Further replicas are learners. Default: automatic, which is up to 3. */
   readonly expect?: number | undefined
 }
 

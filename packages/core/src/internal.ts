@@ -2,6 +2,7 @@
 export { writeJson } from "./collections/Json.ts"
 export { type DirectCalls, type Done, type NodeSummary, type ServedWatch, type WatchFeed } from "./DirectCalls.ts"
 export { howToReplace, isToBeReplaced, untrustedData } from "./DistKvError.ts"
+export { resolveNodeSettings } from "./DistKvLayer.ts"
 export {
   backupSettings,
   clockSettings,
@@ -122,7 +123,7 @@ export { retryStep, type StepRetry, withStepRetries } from "./recipes/Steps.ts"
 export { keepFollowing, now as monotonicNow, pauseAfter } from "./recipes/Store.ts"
 export { SetsAside } from "./replicas/Outdated.ts"
 export { OwnDisk } from "./replicas/OwnDisk.ts"
-export { KeepsVotes } from "./replicas/ReplicaSettings.ts"
+export { KeepsVotes, resolveReplica } from "./replicas/ReplicaSettings.ts"
 export { describeChange, describeOtherCluster } from "./replicas/Report.ts"
 export { unreadyHint } from "./replicas/Survey.ts"
 export { readMillis } from "./requests/Checks.ts"

@@ -4,4 +4,4 @@ export { beginSettingAside, isPartlyAside, setAside } from "./directory/SettingA
 export { Disk, realDisk } from "./io/Disk.ts"
 export { requireSync } from "./io/requireSync.ts"
 export { awaitCommits } from "./lmdb/commits/RunningThreads.ts"
-export { leastReserveBytes, lmdbSettings } from "./LmdbSettings.ts"
+export { leastReserveBytes, lmdbSettings, resolveSettings } from "./LmdbSettings.ts"

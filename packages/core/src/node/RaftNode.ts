@@ -59,7 +59,7 @@ export interface RaftNode extends Omit<Assembly, "roles">, Lifecycle.Lifecycle, 
   readonly entriesPage: number
 }
 
-type NodeSettings = Settings & { readonly countDowntime?: boolean; readonly skipsBeats?: boolean }
+export type NodeSettings = Settings & { readonly countDowntime?: boolean; readonly skipsBeats?: boolean }
 
 /** Builds and starts a node. It closes with the scope. */
 export const make = Effect.fnUntraced(function*(

@@ -167,7 +167,7 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly peers?: ReadonlyArray<string> | undefined
   /**
    * The number of voters that replicas keep. Unless it is set to 3 or more, replicas that close give up their votes to
-   * save the quorum. Default with `peers`: 3.
+   * save the quorum. Default: automatic, which is up to 3 with `peers`.
    */
   readonly expect?: number | undefined
   /** The secret of all replicas, as `npx distkv secret` prints it. To change it, give up to four for a while. */
@@ -198,7 +198,10 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly thread?: boolean | undefined
   /** A follower starts an election after one to two times this duration without a leader. Default: 1 s. */
   readonly electionTimeout?: Duration | undefined
-  /** How often the leader sends heartbeats. Default: 100 ms, and three per election timeout in a quiet cluster. */
+  /**
+   * How often the leader sends heartbeats. Default: automatic, which is 100 ms, and three per election timeout in a
+   * quiet cluster.
+   */
   readonly heartbeat?: Duration | undefined
   /** Enables `lease` reads: how much faster one member's clock may run than another's, as a fraction. */
   readonly clockDrift?: number | undefined

@@ -101,7 +101,7 @@ export interface ServerOptions
    * all its addresses. Needs `secret` or `secretFile`.
    */
   readonly peers?: ReadonlyArray<string> | undefined
-  /** The number of voters that replicas keep. Default with `peers`: 3; with `join`: that of the cluster. */
+  /** The number of voters that replicas keep. Default: automatic, up to 3 with `peers`, or that of the cluster. */
   readonly expect?: number | undefined
   /** Back up continuously to this bucket: `s3://bucket/prefix` or `file:///path`. Empty replicas start from it. */
   readonly backup?: string | BucketOptions | undefined

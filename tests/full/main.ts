@@ -47,7 +47,9 @@ const selectParts = (parts: ReadonlyArray<Part>): ReadonlyArray<Part> => {
     const found = parts.filter(({ name }) => name === word || name.startsWith(`${word}-`))
     return found.length > 0 ? found : endWithUsage(usage, `there is no part ${word}`)
   })
-  return [...new Set(words.length > 0 ? named : parts)].filter(({ needs = [] }) => !background || !needs.includes("idle"))
+  return [...new Set(words.length > 0 ? named : parts)].filter(({ needs = [] }) =>
+    !background || !needs.includes("idle")
+  )
 }
 
 const isMet = (need: string): boolean => {

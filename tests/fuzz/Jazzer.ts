@@ -1,4 +1,4 @@
-/** Installs Jazzer.js, which runs libFuzzer on the coverage of JavaScript. Only the third tier needs it. */
+/** Installs Jazzer.js, which runs libFuzzer on the coverage of JavaScript. Only the fuzzer needs it. */
 import { type Command, fillOnce, readOutput, unpackFromConda } from "@distkv/harness"
 import { mkdirSync, readdirSync, writeFileSync } from "node:fs"
 import { machine } from "node:os"

@@ -1,6 +1,6 @@
 /** How much of the random tests runs. */
 
-/** True in the third tier, where the longest tests run in their long form. */
+/** True in the queue, where the longest tests run in their long form. */
 export const isFull: boolean = process.env["DISTKV_TESTS"] === "full"
 
 const readNumber = (name: string, otherwise: number): number => {

@@ -60,7 +60,10 @@ const runNode = async (root: string, args: Command, limitMs: number, build?: str
   const env = { NODE_COMPILE_CACHE: join(root, "compiled"), TEST_BUILD: build }
   const result = await runInGroup([process.execPath, ...args], { cwd: root, env, log, limitMs })
   if (result === "timeout") return { result, detail: `it did not end within ${Math.round(limitMs / 1000)} s` }
-  return { result, detail: result === "passed" ? "" : /^.*(Error|Failed).*/m.exec(readFileSync(log, "utf8"))?.[0] ?? "" }
+  return {
+    result,
+    detail: result === "passed" ? "" : /^.*(Error|Failed).*/m.exec(readFileSync(log, "utf8"))?.[0] ?? ""
+  }
 }
 
 /** These files start many processes, so they get the builds that they have in the gate. */

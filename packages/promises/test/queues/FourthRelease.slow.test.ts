@@ -1,4 +1,4 @@
-/** The real 0.4.0 fills a queue, and its workers then share it with ours. Installing it needs the third tier. */
+/** The real 0.4.0 fills a queue, and its workers then share it with ours. Installing it is too slow for the gate. */
 import { checkOut, drawPort, end, isFull, readOutput, start, until } from "@distkv/harness"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"

@@ -1,4 +1,4 @@
-/** The real 0.3.0 stores a queue, and its worker then shares it with ours. Installing it needs the third tier. */
+/** The real 0.3.0 stores a queue, and its worker then shares it with ours. Installing it is too slow for the gate. */
 import { checkOut, end, isFull, readOutput, start, until } from "@distkv/harness"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"

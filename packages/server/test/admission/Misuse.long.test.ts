@@ -3,7 +3,7 @@
  * misuse the leader of three real nodes. Meanwhile another token is served, the operator revokes the first, the term
  * stays, and memory is bounded.
  *
- * `npm run test:full -- misuse` makes the floods 20 times larger. That needs an idle machine, because a leader that
+ * The part `extended-misuse` makes the floods 20 times larger. That needs an idle machine, because a leader that
  * other tests deprive of CPU time rightly hands over.
  */
 import { requestNames } from "@distkv/client/internal"

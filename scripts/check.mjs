@@ -136,7 +136,7 @@ if (stray !== undefined && !chosen.some(({ live }) => live)) {
 }
 
 // The tests use a build only if this run makes it.
-if (chosen.some(({ name }) => name === "build")) process.env["TEST_BUILD"] = join(root, "tests", "dist")
+if (chosen.some(({ name }) => name === "build")) process.env["TEST_BUILD"] = join(root, "tests", "dist", "distkv")
 else delete process.env["TEST_BUILD"]
 
 const began = performance.now()

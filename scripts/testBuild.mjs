@@ -2,7 +2,7 @@
  * Bundles what the tests' processes and threads load most often, so that they start in half the time. The result is a
  * package with the entry points `promises` and `register` of `distkv`, and with the programs of both threads.
  *
- * It is written to `tests/dist`, inside the checkout, from where it finds LMDB, ssh2 and Lua.
+ * It lies inside the checkout, where it finds LMDB, ssh2 and Lua, but too deep to count as a package of the workspace.
  */
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -11,7 +11,7 @@ import { replace } from "./bundling/redis.mjs"
 import { pageModule } from "./dashboard.mjs"
 import { root } from "./published.mjs"
 
-const dir = join(root, "tests", "dist")
+const dir = join(root, "tests", "dist", "distkv")
 
 await build({
   cwd: join(root, "packages"),

@@ -70,7 +70,7 @@ const runNode = async (root: string, args: Command, limitMs: number, build?: str
 const processTests = /^packages\/(server|promises)\/.*\.(slow|long)\.test\.ts$/
 
 const runTests = async (root: string, path: string, pattern: string, limitMs: number): Promise<Outcome> => {
-  const build = processTests.test(path) ? join(root, "tests", "dist") : undefined
+  const build = processTests.test(path) ? join(root, "tests", "dist", "distkv") : undefined
   for (const script of build === undefined ? [] : ["scripts/bundle.mjs", "scripts/testBuild.mjs"]) {
     const { detail, result } = await runNode(root, [script], limitMs)
     if (result !== "passed") return { result: "not run", detail: `${script}: ${detail}` }

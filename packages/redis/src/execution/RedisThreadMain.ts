@@ -2,6 +2,7 @@
 import { workerData } from "node:worker_threads"
 import { listTransfers } from "../protocol/LargeBuffers.ts"
 import { fitToHeap } from "../protocol/MemoryBudget.ts"
+import { CallLoop } from "./CallLoop.ts"
 import type { FromThread, ThreadData, ToThread } from "./CallRunner.ts"
 import { makeThreadClock, withSignsOfLife } from "./CpuClock.ts"
 import { Mailbox } from "./Mailbox.ts"
@@ -35,36 +36,17 @@ const listBuffers = (name: ToThread[0], result: unknown): Array<Uint8Array | und
   return [effects, ...[...packets, ...holds, ...early?.packets ?? []].map(([, packet]) => packet)]
 }
 
-/** After a small batch, the thread waits this long for the next one. Then it returns to its event loop. */
-const awaitMs = 100
-
 const mailbox = new Mailbox(memory)
-/** The calls that have arrived as messages, and the collection for which all calls wait. */
-const calls: Array<ToThread> = []
-let collection: Promise<void> | undefined
-let takenCalls = 0
 
-const runCalls = (): void => {
-  while (collection === undefined) {
-    const fromMailbox = mailbox.takeCall()
-    const call = fromMailbox ?? calls.shift()
-    if (call === undefined) return
-    const name = call[0]
-    takenCalls = takenCalls + 1 | 0
-    lines = 0
-    const result: unknown = Reflect.apply(runner[name], runner, call[1])
-    const isSmall = fromMailbox !== undefined && mailbox.putResult(result)
-    if (isSmall) post(null)
-    else post({ result }, listTransfers(listBuffers(name, result)))
-    collection = gauge.collectIfDue(isSmall ? mailbox.passedBytes : Infinity)?.then(() => {
-      collection = undefined
-      setImmediate(runCalls)
-    })
-    if (isSmall && !gauge.isCollecting) mailbox.awaitCall(takenCalls, awaitMs)
-  }
+const answer = (call: ToThread, isFromMailbox: boolean): boolean => {
+  const name = call[0]
+  lines = 0
+  const result: unknown = Reflect.apply(runner[name], runner, call[1])
+  const isSmall = isFromMailbox && mailbox.putResult(result)
+  if (isSmall) post(null)
+  else post({ result }, listTransfers(listBuffers(name, result)))
+  return isSmall
 }
 
-port.on("message", (call: ToThread | null) => {
-  if (call !== null) calls.push(call)
-  runCalls()
-})
+const loop = new CallLoop({ answer, gauge, mailbox, now: () => performance.now() })
+port.on("message", (call: ToThread | null) => loop.receive(call))

@@ -117,10 +117,10 @@ const make = Effect.fnUntraced(function*(
     publicKey: key.publicKey,
     hasSecret: introduction !== undefined,
     hostName: hostname(),
-    open: (identity, receive, timing, linkClosed) => {
+    open: (identity, receive, timing, linkClosed, linkOpened) => {
       const { difference, settings: timed } = withTiming(settings, options, timing)
       if (difference !== null) log("warn", difference)
-      return openTransport({ ...parts, settings: timed }, identity, receive, timing?.graceMs, linkClosed)
+      return openTransport({ ...parts, settings: timed }, identity, receive, timing?.graceMs, linkClosed, linkOpened)
     }
   })
   const ssh = SshTransport.of({
@@ -181,7 +181,8 @@ const openTransport = Effect.fnUntraced(function*(
   identity: Identity,
   receive: (envelope: Envelope) => void,
   graceMs: (() => number) | undefined,
-  linkClosed: Links["onLinkClosed"]
+  linkClosed: Links["onLinkClosed"],
+  linkOpened: Links["onLinkOpened"]
 ): Effect.fn.Return<OpenTransport, StartError, Scope.Scope> {
   const { counters, key, log, settings, trusted } = parts
   const { clusterId, incarnation, nodeId } = identity
@@ -199,6 +200,7 @@ const openTransport = Effect.fnUntraced(function*(
     (yield* MemberLanes) ?? undefined
   )
   links.onLinkClosed = linkClosed
+  links.onLinkOpened = linkOpened
   let meetings: SshMeetings | undefined
   const acceptor = makeAcceptor(parts, links, (channel, { publicKey }) => meetings?.serve(channel, publicKey))
   const entry = { links, acceptor }

@@ -84,3 +84,16 @@ describe("a silent link", () => {
       assert.isTrue(connection.closed)
     }))
 })
+
+it.live("a connection that replaces a link is reported, although nobody has seen that link close", () =>
+  Effect.gen(function*() {
+    const { links } = yield* makeLinks({ trust: "members" })
+    yield* Effect.addFinalizer(() => Effect.sync(() => links.close()))
+    const member = memberAt("n2", "10.0.0.2:7000")
+    links.setMembership(TransportStation.membershipOf(member))
+    const events: Array<string> = []
+    links.onLinkClosed = (peer) => void events.push(`closed ${peer}`)
+    links.onLinkOpened = (peer) => void events.push(`opened ${peer}`)
+    for (let i = 0; i < 2; i++) links.adopt(connectionOf(member, links, new Socket()))
+    assert.deepStrictEqual(events, ["opened n2", "opened n2"])
+  }))

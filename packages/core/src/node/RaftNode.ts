@@ -61,6 +61,8 @@ export interface RaftNode extends Omit<Assembly, "roles">, Lifecycle.Lifecycle, 
 
 export type NodeSettings = Settings & { readonly countDowntime?: boolean; readonly skipsBeats?: boolean }
 
+const linkEvents = ["LinkClosed", "LinkOpened"] as const
+
 /** Builds and starts a node. It closes with the scope. */
 export const make = Effect.fnUntraced(function*(
   settings: NodeSettings,
@@ -75,8 +77,8 @@ export const make = Effect.fnUntraced(function*(
   const { inbox, offer, start, wakeups, ...lifecycle } = yield* Lifecycle.make
   const admission = new Admission(settings.limits)
   const timing = timingAndLimits(settings)
-  const linkClosed = (peer: NodeId): void => offer({ _tag: "LinkClosed", peer })
-  const transport = yield* transportPort.open(drawn, admission.door(offer), toTransportTiming(timing), linkClosed)
+  const [closed, opened] = linkEvents.map((_tag) => (peer: NodeId) => offer({ _tag, peer }))
+  const transport = yield* transportPort.open(drawn, admission.door(offer), toTransportTiming(timing), closed, opened)
   const address = yield* introduce(settings, replica, transport)
   const pledged = replica?.mayFound === true ? yield* beginPledge(drawn) : drawn
   const { hardState, identity, found } = yield* settle(settings, recovered, pledged, address, transport)

@@ -147,11 +147,15 @@ export class Transport extends Context.Service<Transport, {
    * A transport may call `linkClosed` when the other side has closed or reset the link to a peer, after the last
    * message of that link. If the peer was the leader, the node then does not wait for its election timeout. A wrong or
    * missing report costs only time.
+   *
+   * It may also call `linkOpened` when it begins to use a new connection to a peer, however the previous one ended. The
+   * node then asks at once about requests that may have been lost.
    */
   readonly open: (
     identity: Identity,
     receive: (envelope: Envelope) => void,
     timing?: Timing,
-    linkClosed?: (peer: NodeId) => void
+    linkClosed?: (peer: NodeId) => void,
+    linkOpened?: (peer: NodeId) => void
   ) => Effect.Effect<OpenTransport, StartError, Scope.Scope>
 }>()("@distkv/core/Transport") {}

@@ -59,6 +59,7 @@ export class Links {
   readonly addresses = new MemberAddresses()
   /** Called when the other side has closed the link to a peer. */
   onLinkClosed: ((peer: NodeId) => void) | undefined
+  onLinkOpened: ((peer: NodeId) => void) | undefined
   private introduced: Introduction | null = null
   readonly events: ConnectionEvents
   private readonly settings: SshSettings
@@ -332,6 +333,7 @@ export class Links {
     peer.dialer?.connected()
     this.refusals.clear(connection.key.publicKey)
     this.refusals.clear(peer.id)
+    this.onLinkOpened?.(peer.id)
     if (old === null) return this.log("info", `connected to ${peer.id}`)
     this.counters.superseded++
     old.close("the pair has a better connection")

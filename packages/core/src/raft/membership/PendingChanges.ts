@@ -62,6 +62,13 @@ export class PendingChanges {
     return request
   }
 
+  /** Has keep-alives and questions forwarded again. A change of the members is not safe to repeat, and waits on. */
+  repeatQuestions(): void {
+    for (const [id, { command }] of this.forwarded) {
+      if (command._tag === "LeaseTimes" || command._tag === "Report") this.wait(this.takeForwarded(id)!)
+    }
+  }
+
   awaitSuccessor(request: TransferRequest): void {
     this.transfers.add(request)
   }

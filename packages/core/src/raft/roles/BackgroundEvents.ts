@@ -6,7 +6,7 @@ import type { NodeState } from "./NodeState.ts"
 
 type BackgroundEvent =
   | SnapshotEvent
-  | Extract<NodeMessage, { readonly _tag: "LinkClosed" | "EarlyElectionDue" }>
+  | Extract<NodeMessage, { readonly _tag: "LinkClosed" | "LinkOpened" | "EarlyElectionDue" }>
   | Extract<NodeMessage, { readonly _tag: "GoOn" | "SpaceChanged" | "CampaignPermitted" | "ComparisonEnded" }>
 
 export const takeBackgroundEvent = (node: NodeState, event: BackgroundEvent): void => {
@@ -15,6 +15,9 @@ export const takeBackgroundEvent = (node: NodeState, event: BackgroundEvent): vo
       return node.turn.wentOn()
     case "LinkClosed":
       return node.earlyElection.linkClosed(event.peer)
+    case "LinkOpened":
+      if (event.peer === node.leader) node.recoverRequests()
+      return
     case "EarlyElectionDue":
       return node.earlyElection.campaignIfDue()
     case "CampaignPermitted":

@@ -47,6 +47,8 @@ export type NodeMessage =
   | { readonly _tag: "ElectionDue" }
   /** The other side has closed the link to this peer. */
   | { readonly _tag: "LinkClosed"; readonly peer: NodeId }
+  /** There is a new connection to this peer. */
+  | { readonly _tag: "LinkOpened"; readonly peer: NodeId }
   /** The pause after a closed link has passed, unless it was changed meanwhile. */
   | { readonly _tag: "EarlyElectionDue" }
   /** `skippedMs` is the time of the heartbeats that were skipped since the last one. */

@@ -278,10 +278,17 @@ export class NodeState {
       this.lastLedTerm = this.term
       this.earlyElection.end()
       this.writes.forwarded.beginAnew()
-      this.reads.abandon(Number.POSITIVE_INFINITY)
+      this.recoverRequests()
       this.changes.succeeded(leader, this.term)
     }
     this.leader = leader
+  }
+
+  /** The leader or the link to it is new, so requests and replies may be lost. This turn asks for them again. */
+  recoverRequests(): void {
+    this.writes.forwarded.mayBeLost = true
+    this.reads.abandon(Number.POSITIVE_INFINITY)
+    this.changes.repeatQuestions()
   }
 
   /** Adds an entry to the log. A membership takes effect at once (thesis §4.1). */

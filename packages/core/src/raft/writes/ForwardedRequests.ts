@@ -9,6 +9,7 @@ import { refuseOlderJoiner, refuseUnknownCommand } from "../membership/OlderPeer
 import type { Administer, NodeMessage } from "../roles/NodeMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { deadlineOfPeer, distrust, forwardParked, maxHops, refuseForward, takeForwardReply } from "./Forwarding.ts"
+import { askAfterLoss } from "./LateAnswers.ts"
 
 /**
  * Sends waiting requests to the leader, if there is one. A removed node sends none: each attempt would only tell it
@@ -18,6 +19,7 @@ export const passOn = (node: NodeState): void => {
   const { leader } = node
   if (leader === null || leader === node.id || node.ownMembership.refused === "removed") return
   if (node.reads.wantsQuestion) askReadIndex(node, leader)
+  if (node.writes.forwarded.mayBeLost) askAfterLoss(node, leader)
   // Before a snapshot is installed, this node does not see its writes in the log and cannot answer for them.
   if (node.writes.parkedCount > 0 && !node.receiving.isAwaited) forwardParked(node, leader)
   if (node.changes.waitingCount > 0) {

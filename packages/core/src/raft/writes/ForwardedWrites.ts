@@ -17,6 +17,8 @@ const none: ReadonlyArray<PendingWrite> = []
 
 export class ForwardedWrites {
   bytes = 0
+  /** True from a change of the leader, or of the link to it, until the leader is asked about these writes. */
+  mayBeLost = false
   /** The smoothed time from sending a write to its reply, in milliseconds. It begins anew once nothing is in flight. */
   private answerMs = 0
   private readonly windowBytes: number

@@ -243,7 +243,11 @@ export const forwardedWrite = (
           ? { _tag: "Unknown" as const }
           : { _tag: "Refused" as const, error: settlement.error }
         : settlement
-      if (result._tag === "NotLeader" || result._tag === "Refused") node.forwardFilter.refuse(from, run, id)
+      // Without an entry, as for an empty claim, the sender can only repeat the write if this reply is lost.
+      const isUnlogged = result._tag === "Applied" && !write.hasEntry && write.attempts === 0
+      if (result._tag === "NotLeader" || result._tag === "Refused" || isUnlogged) {
+        node.forwardFilter.refuse(from, run, id)
+      }
       const isKnown = result._tag === "Applied" && findsOutcome(node, from, write)
       if (!isKnown) node.send(from, { _tag: "ForwardReply", id, result })
       trace?.end(result._tag === "Applied" ? "ok" : settlement._tag === "Failed" ? settlement.error._tag : result._tag)

@@ -8,23 +8,34 @@ import { feature } from "../../domain/Features.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import type { PendingWrite } from "./PendingWrite.ts"
 
 /** The most writes that one inquiry names. */
 const askedAtOnce = 4096
 
-/** Asks the leader about writes that have had no reply for one election timeout, then for two, four, and so on. */
-export const askLate = (node: NodeState, leader: NodeId): void => {
+/** Asks the leader about the unanswered writes whose `askAt` is at most `dueBy`. */
+const ask = (node: NodeState, leader: NodeId, dueBy: number): void => {
   const { now, parts, term, writes } = node
   // An older version would close the connection on an unknown message type.
   if (((parts.transport.features(leader) ?? 0) & feature.inquiries) === 0) return
-  const ids: Array<number> = []
-  for (const write of writes.forwarded.all()) {
-    if (write.askAt > now || write.term !== term) continue
-    write.askAt = now + Math.max(parts.electionTimeout, now - write.sentAt)
-    ids.push(write.requestId)
-    if (ids.length === askedAtOnce) break
+  const due: Array<PendingWrite> = []
+  for (const write of writes.forwarded.all()) if (write.askAt <= dueBy && write.term === term) due.push(write)
+  while (due.length > 0) {
+    const asked = due.splice(0, askedAtOnce)
+    const ids = asked.map(({ requestId }) => requestId)
+    const isSent = node.send(leader, { _tag: "ForwardInquiry", run: node.session.run, leaderTerm: term, ids })
+    for (const write of asked) write.askAt = isSent ? now + Math.max(parts.electionTimeout, now - write.sentAt) : now
   }
-  if (ids.length > 0) node.send(leader, { _tag: "ForwardInquiry", run: node.session.run, leaderTerm: term, ids })
+}
+
+/** Asks the leader about writes that have had no reply for one election timeout, then for two, four, and so on. */
+export const askLate = (node: NodeState, leader: NodeId): void => ask(node, leader, node.now)
+
+/** Asks the leader about all unanswered writes, because the link that carried them may have been replaced. */
+export const askAfterLoss = (node: NodeState, leader: NodeId): void => {
+  node.writes.forwarded.mayBeLost = false
+  node.writes.repeatSeals(node.term)
+  ask(node, leader, Number.POSITIVE_INFINITY)
 }
 
 /** Answers for the writes that this leader never accepted, or refused. No copy of them will be accepted later. */

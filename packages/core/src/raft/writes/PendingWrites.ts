@@ -13,11 +13,11 @@
  * never fails with `applied: "no"`.
  */
 import type { WriteError } from "../../DistKvError.ts"
-import type { Outcome } from "../../domain/Command.ts"
+import { commandKind, type Outcome } from "../../domain/Command.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { LogId, LogIndex, Term } from "../../domain/Position.ts"
 import { sessionOf, unstamped } from "../../formats/RecordCodec.ts"
-import { putSession } from "../../formats/RecordHeader.ts"
+import { kindOf, putSession } from "../../formats/RecordHeader.ts"
 import { Deadlines } from "../roles/Deadlines.ts"
 import { ForwardedWrites } from "./ForwardedWrites.ts"
 import type { MemberSession } from "./MemberSession.ts"
@@ -138,6 +138,15 @@ export class PendingWrites {
     }
     this.forwarded.remove(write)
     this.park(write)
+  }
+
+  /** Repeats the requests for an outcome that went to the leader of `term`, since only a reply answers them. */
+  repeatSeals(term: Term): void {
+    for (const write of this.forwarded.all()) {
+      if (write.term !== term || kindOf(write.record) !== commandKind.Seal) continue
+      write.isInDoubt = true
+      this.retry(write)
+    }
   }
 
   /**

@@ -118,6 +118,16 @@ describe("a forwarded write", () => {
     assert.deepStrictEqual(again!.message.record, sent!.message.record)
   })
 
+  it("is asked about once when the connection to the leader is replaced, however many there are", () => {
+    const harness = withSession()
+    for (let i = 0; i < 5000; i++) harness.propose("a")
+    const sent = harness.take("ForwardRequest").map(({ message }) => message.id)
+    assert.lengthOf(sent, 5000)
+    assert.isEmpty(harness.deliver({ _tag: "LinkOpened", peer: id(3) }).take("ForwardInquiry"))
+    const inquiries = harness.deliver({ _tag: "LinkOpened", peer: id(2) }).deliver(nothing).take("ForwardInquiry")
+    assert.deepStrictEqual(inquiries.flatMap(({ message }) => message.ids), sent)
+  })
+
   it("is not asked about if the leader is too old for the question", () => {
     const harness = withSession()
     harness.features.set(id(2), ownFeatures & ~feature.inquiries)

@@ -72,7 +72,10 @@ export const listWithWrites = Effect.fnUntraced(function*(
     const more = following !== undefined
     const part = cut(asked, reverse, after, more ? entries.at(-1)?.key : undefined)
     const isOwn = writes.some(([key]) => key === following?.key)
-    if (part !== null) reads.addPage(asked, part, stored.map(({ key }) => key), isOwn ? undefined : following?.key)
+    if (part !== null) {
+      const sought = cut(asked, reverse, after, undefined)!
+      reads.addPage({ asked, sought, part }, stored.map(({ key }) => key), isOwn ? undefined : following?.key)
+    }
     return { ...page, entries: keysOnly ? entries.map(withoutValue) : entries, more }
   }
 })

@@ -1,35 +1,106 @@
 /**
- * Queues the transactions of one store handle that read and write the same keys. Of those that ran side by side, only
- * one could commit, so n of them would need n²/2 runs. Each enters all its lines at once, so none can deadlock.
+ * Queues the transactions of one store handle that read and write the same keys or ranges. Of those that ran side by
+ * side, only one could commit, so n of them would need n²/2 runs. Each enters all its lines at once, so none can
+ * deadlock.
+ *
+ * Under overload, the first in line would always be the one whose time is almost over, and none would commit. So a
+ * transaction that is short of time goes to the back if a rival has more (decision 0044). Nothing fails here: it still
+ * gets a turn if the arrivals end in time.
  */
 import { Latch } from "effect"
+import type { Deadline } from "./Deadline.ts"
 
 export interface Place {
-  readonly keys: ReadonlyArray<string>
-  /** Opens when it is the first in all its lines. Null if it was that from the start. */
+  /** The names of its lines. */
+  readonly names: ReadonlyArray<string>
+  readonly deadline: Deadline
+  /** The time that another run and its commit are expected to take. */
+  readonly neededMs: number
+  /** Opens when its turn begins. Null if it was the first in all its lines from the start. */
   readonly ready: Latch.Latch | null
+  state: "waiting" | "running" | "left"
+}
+
+/** It ends with its last place, and so does its estimate. */
+interface Line {
+  readonly places: Set<Place>
+  /** The last arrival, which may have left. */
+  newest: Place
+  /** The smoothed time between the ends of two turns. */
+  turnMs: number
+  turnEndedAt: number
+}
+
+const canFinish = ({ deadline, neededMs }: Place): boolean => deadline.left() > neededMs
+
+/** Half of the timeout is enough to wait for other processes too, and for a run that is slower than expected. */
+const hasAmpleTime = (place: Place): boolean => canFinish(place) && place.deadline.left() > place.deadline.totalMs / 2
+
+const mustGoBack = (place: Place, { newest, places, turnMs }: Line): boolean => {
+  if (newest.state !== "waiting") return false
+  if (!canFinish(place)) return canFinish(newest)
+  const isOverloaded = places.size * turnMs > newest.deadline.left()
+  return isOverloaded && !hasAmpleTime(place) && hasAmpleTime(newest)
 }
 
 export class LocalLines {
-  private readonly lines = new Map<string, Set<Place>>()
+  private readonly lines = new Map<string, Line>()
 
-  enter(keys: ReadonlyArray<string>): Place {
-    const place = { keys, ready: keys.some((key) => this.lines.has(key)) ? Latch.makeUnsafe() : null }
-    for (const key of keys) this.lines.set(key, (this.lines.get(key) ?? new Set<Place>()).add(place))
+  enter(names: ReadonlyArray<string>, deadline: Deadline, neededMs: number): Place {
+    const ready = names.some((name) => this.lines.has(name)) ? Latch.makeUnsafe() : null
+    const place: Place = { names, deadline, neededMs, ready, state: ready === null ? "running" : "waiting" }
+    const now = deadline.now()
+    for (const name of names) {
+      const line = this.lines.get(name) ?? { places: new Set(), newest: place, turnMs: 0, turnEndedAt: now }
+      line.places.add(line.newest = place)
+      this.lines.set(name, line)
+    }
     return place
   }
 
   /** It may be called more than once. */
   leave(place: Place): void {
-    for (const key of place.keys) this.lines.get(key)?.delete(place)
-    for (const key of place.keys) {
-      const next = this.findFirst(key)
-      if (next === undefined) this.lines.delete(key)
-      else if (next.keys.every((one) => this.findFirst(one) === next)) next.ready?.openUnsafe()
+    const { deadline, names, state } = place
+    if (state === "left") return
+    place.state = "left"
+    const changed = new Set<Line>()
+    for (const name of names) {
+      const line = this.lines.get(name)!
+      line.places.delete(place)
+      if (line.places.size === 0) this.lines.delete(name)
+      else changed.add(line)
     }
+    for (const line of state === "running" ? changed : []) {
+      const now = deadline.now()
+      line.turnMs += (now - line.turnEndedAt - line.turnMs) / 8
+      line.turnEndedAt = now
+    }
+    // Opening a latch may run its transaction at once, so the lines are complete before that.
+    for (const { ready } of this.beginTurns(changed)) ready?.openUnsafe()
   }
 
-  private findFirst(key: string): Place | undefined {
-    return this.lines.get(key)?.values().next().value
+  /** Returns the places whose turn has come, now that these lines have changed. */
+  private beginTurns(changed: Set<Line>): ReadonlyArray<Place> {
+    const begun: Array<Place> = []
+    for (const line of changed) {
+      changed.delete(line)
+      const next = findFirst(line)
+      if (next.state !== "waiting") continue
+      const lines = next.names.map((name) => this.lines.get(name)!)
+      if (lines.some((one) => findFirst(one) !== next)) continue
+      if (lines.some((one) => mustGoBack(next, one))) {
+        for (const one of lines) {
+          one.places.delete(next)
+          one.places.add(next)
+          changed.add(one)
+        }
+      } else {
+        next.state = "running"
+        begun.push(next)
+      }
+    }
+    return begun
   }
 }
+
+const findFirst = ({ places }: Line): Place => places.values().next().value!

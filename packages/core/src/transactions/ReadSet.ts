@@ -12,6 +12,16 @@ import { Guard } from "../Txn.ts"
 interface ListedRange extends KeyInterval {
   /** The stored keys in it. */
   readonly keys: Set<string>
+  /** The keys that its first page could have had without a limit. Unlike the range, that is the same for its rivals. */
+  readonly sought: KeyInterval
+}
+
+interface PageRanges {
+  readonly asked: KeyInterval
+  /** The part of `asked` behind the option `after`. */
+  readonly sought: KeyInterval
+  /** The part of `sought` that the page has covered. */
+  readonly part: KeyInterval
 }
 
 const reaches = (a: KeyInterval, b: KeyInterval): boolean => a.to === null || compareKeys(a.to, b.from) >= 0
@@ -21,7 +31,8 @@ const unite = (older: ListedRange, newer: ListedRange): ListedRange => {
   return {
     from: compareKeys(older.from, newer.from) < 0 ? older.from : newer.from,
     to: older.to === null || (newer.to !== null && compareKeys(older.to, newer.to) > 0) ? older.to : newer.to,
-    keys: older.keys
+    keys: older.keys,
+    sought: older.sought
   }
 }
 
@@ -34,11 +45,11 @@ export class ReadSet {
   /** The first key behind each page that said `more`. Only its existence was revealed. */
   private readonly following = new Set<string>()
 
-  /** Notes a page of the range `asked`, which has covered `part`. Neighbouring pages share one guard. */
-  addPage(asked: KeyInterval, part: KeyInterval, keys: ReadonlyArray<string>, following: string | undefined): void {
+  /** Notes a page of a range. Neighbouring pages share one guard. */
+  addPage({ asked, part, sought }: PageRanges, keys: ReadonlyArray<string>, following: string | undefined): void {
     if (this.hasTooManyEntries) return
     if (following !== undefined) this.following.add(following)
-    let united: ListedRange = { ...part, keys: new Set(keys.filter((key) => isWithin(part, key))) }
+    let united: ListedRange = { ...part, sought, keys: new Set(keys.filter((key) => isWithin(part, key))) }
     const others: Array<ListedRange> = []
     for (const range of this.ranges) {
       // A neighbour outside of `asked` may lie in another prefix of the caller's token, and no guard can span both.
@@ -50,7 +61,17 @@ export class ReadSet {
     this.hasTooManyEntries = this.ranges.reduce((sum, range) => sum + range.keys.size, 0) > maxTxnEntries
   }
 
-  has(key: string): boolean {
+  /** Names the keys and the ranges that were read, and that a write of these keys changes. Each name occurs once. */
+  nameLines(written: ReadonlyArray<string>): ReadonlyArray<string> {
+    const names = written.filter((key) => this.has(key))
+    for (const range of this.ranges) {
+      const name = JSON.stringify([range.sought.from, range.sought.to])
+      if (written.some((key) => isWithin(range, key)) && !names.includes(name)) names.push(name)
+    }
+    return names
+  }
+
+  private has(key: string): boolean {
     return this.entries.has(key) || this.isListed(key)
   }
 

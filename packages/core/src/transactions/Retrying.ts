@@ -46,7 +46,7 @@ const repeat = Effect.fnUntraced(function*<A, E, R>(
     const commit = yield* prepareCommit(attempt)
     if ((yield* turn.awaitRivals(attempt)) && attempt.reader.revision !== undefined) continue
     // A commit just before the deadline would end a series of clear conflicts with an unknown outcome.
-    const reserveMs = runs === 1 ? 0 : Math.min(graceMs + 3 * turn.commitMs, deadline.totalMs / 5)
+    const reserveMs = runs === 1 ? 0 : turn.reserveMs
     if (deadline.left() <= reserveMs) return yield* late(runs)
     const { revision, succeeded } = yield* turn.commit(commit, (whole) => sendCommit(kv, whole, deadline))
     if (succeeded) {

@@ -25,6 +25,8 @@ import type { Store } from "./RevisionReader.ts"
 const ticketAfterMs = 40
 /** A ticket for a whole prefix holds up many others, so it is taken only after this time. */
 const widenAfterMs = 250
+/** However fast the last commit was, the next one may take this long. */
+const leastReserveMs = 50
 
 /** What the transactions of one store handle share. */
 interface Rivals {
@@ -72,7 +74,12 @@ export class Turn {
     rivalsByStore.set(kv, this.rivals)
   }
 
-  get commitMs(): number {
+  /** The time that must be left for the commit of a repeated run. */
+  get reserveMs(): number {
+    return Math.min(leastReserveMs + 3 * this.commitMs, this.deadline.totalMs / 5)
+  }
+
+  private get commitMs(): number {
     return this.rivals.commitMs
   }
 
@@ -94,7 +101,9 @@ export class Turn {
     const { deadline, rivals: { lines, tickets } } = this
     const keys = [...writes.keys()]
     this.runMs = deadline.now() - this.runBegan
-    const ready = this.place === null ? (this.place = lines.enter(keys.filter((key) => reads.has(key)))).ready : null
+    const ready = this.place === null
+      ? (this.place = lines.enter(reads.nameLines(keys), deadline, this.runMs + this.reserveMs)).ready
+      : null
     const awaitKnown = (): Effect.Effect<boolean> =>
       this.findAhead(tickets.latest, keys) === undefined ? Effect.succeed(false) : this.awaitTickets(keys)
     if (ready === null) return Effect.flatMapEager(tickets.check(deadline.now(), keys), awaitKnown)

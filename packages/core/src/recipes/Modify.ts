@@ -54,9 +54,9 @@ export const modifyOver = (
     const timeout = checkTimeout(writeOptions.call, options)
     if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
     return Effect.clockWith((clock) => {
-      const call = new ModifyCall(f, monotonicMs(clock) + timeout)
+      const call = new ModifyCall(f, monotonicMs(clock), timeout)
       return Effect.ensuring(
-        Effect.andThen(enter(checkedKey, call, clock), call.awaitAnswer(timeout)),
+        Effect.andThen(enter(checkedKey, call, clock), call.awaitAnswer()),
         Effect.sync(() => call.leave())
       ) as Effect.Effect<ModifyResult<A>, ModifyError>
     })

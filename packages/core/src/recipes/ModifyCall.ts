@@ -17,6 +17,7 @@ export class ModifyCall {
   readonly f: Modifier
   /** On the monotonic clock, in milliseconds. */
   readonly deadline: number
+  readonly timeout: number
   /** The call is being worked on. */
   isTaken = false
   /** The call was answered, or its caller is gone. */
@@ -27,9 +28,10 @@ export class ModifyCall {
   private news = Deferred.makeUnsafe<void>()
 
   /** Call it in the caller's fiber. */
-  constructor(f: Modifier, deadline: number) {
+  constructor(f: Modifier, now: number, timeout: number) {
     this.f = bindToCaller(f)
-    this.deadline = deadline
+    this.deadline = now + timeout
+    this.timeout = timeout
   }
 
   /** Has the caller begin the work, unless it has done so already. */
@@ -47,9 +49,9 @@ export class ModifyCall {
   }
 
   /** The caller's part. Pending work runs here, so that it has the caller's services, and ends with the call. */
-  awaitAnswer(timeout: number): Effect.Effect<ModifyResult<unknown>, ModifyError> {
+  awaitAnswer(): Effect.Effect<ModifyResult<unknown>, ModifyError> {
     // Once the call is taken, the store's own calls end in time, and report what happened.
-    const untilLate = Effect.flatMap(Effect.sleep(timeout), () => {
+    const untilLate = Effect.flatMap(Effect.sleep(this.timeout), () => {
       if (this.isTaken) return Effect.never
       // From now on, it must not be taken.
       this.isOver = true

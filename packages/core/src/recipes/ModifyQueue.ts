@@ -8,6 +8,7 @@ import { monotonicMs } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
 import type { Revision } from "../domain/Position.ts"
 import { type ModifyCall, type ModifyError, unserved } from "./ModifyCall.ts"
+import { ModifyShedding } from "./ModifyShedding.ts"
 import { changeTogether, type Decision, entryAfter, type NewValue, type SharedChange } from "./SharedChange.ts"
 import type { Tickets } from "./Tickets.ts"
 import { Turns } from "./Turns.ts"
@@ -58,6 +59,7 @@ export class ModifyQueue {
   private writes = 0
   /** The duration of the last write. */
   private writeMs = 0
+  private readonly shedding = new ModifyShedding()
   private readonly calls: StoreCalls
   private readonly key: Key
   private readonly valueBytes: number
@@ -137,13 +139,24 @@ export class ModifyQueue {
   private attempt(): Effect.Effect<void> {
     const { known, taken, turns } = this
     const now = this.now()
-    const late = taken.filter(({ deadline }) => deadline <= now)
+    const late = this.findLate(now)
     if (late.length > 0) return Effect.sync(() => this.fail(Cause.fail(unserved()), late))
     const until = taken.reduce((least, { deadline }) => Math.min(least, deadline), Infinity)
     turns?.serveUntil(until)
     if (known === null) return turns?.checkDuring(this.read("stale", until)) ?? this.read("stale", until)
     const gathered = this.gather(known, now + Math.min(gatherMs, (until - now) / 2), until)
-    return Effect.flatMapEager(gathered, (shared) => this.conclude(shared, known, until))
+    return Effect.map(
+      Effect.flatMapEager(gathered, (shared) => this.conclude(shared, known, until)),
+      () => this.shedding.noteAttempt(this.now() - now)
+    )
+  }
+
+  /** The calls whose time is over, or too short. No write is under way, so they have had no effect. */
+  private findLate(now: number): ReadonlyArray<ModifyCall> {
+    const { shedding, taken, waiting } = this
+    return shedding.isNeeded(taken[0]!, waiting.at(-1) ?? taken.at(-1)!, now)
+      ? [...taken, ...waiting].filter((call) => shedding.sheds(call, now))
+      : taken.filter(({ deadline }) => deadline <= now)
   }
 
   /** Collects decisions. It waits for the first call up to the deadline, and for further ones up to `writeAt`. */

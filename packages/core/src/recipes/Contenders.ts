@@ -37,7 +37,7 @@ export const readPermits = ({ value }: Queued): number =>
   Number(/^\{"permits":([1-9][0-9]{0,15})\}$/.exec(decoder.decode(value))?.[1] ?? 1)
 
 /** The number of contenders at the head of a lock's queue that hold it: as many as each of them permits. */
-export const holderCount = (queue: ReadonlyArray<Queued>): number => {
+export const holderCount = (queue: Iterable<Queued>): number => {
   let limit = Infinity
   let count = 0
   for (const contender of queue) {

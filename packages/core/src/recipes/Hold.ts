@@ -109,7 +109,7 @@ export const hold = Effect.fnUntraced(function*(
   const isStale = (at: number) => at > lease.renewedAt + lease.ttl / 2
   const waitForTurn = (place: Place) =>
     Effect.flatMap(now, (at) => monitor(() => overdue(() => Math.max(at, lease.renewedAt) + lease.ttl))).pipe(
-      Effect.flatMap(() => queues.turn(claim, place, startedAt + wait, timeout)),
+      Effect.flatMap(() => queues.turn(claim, place, startedAt, { timeout, wait })),
       Effect.flatMap(() => refresh),
       Effect.as(place.own)
     )

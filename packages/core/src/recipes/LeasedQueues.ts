@@ -49,8 +49,8 @@ export interface LeasedQueues {
 
 export const leasedQueues = (kv: Store): LeasedQueues => {
   const queues = new Queues(kv)
-  const turn = (claim: Claim, place: Place, deadline: number, timeout: number): Granted =>
-    Effect.as(queues.turn(claim, place, deadline, timeout), place.own)
+  const turn = (claim: Claim, place: Place, startedAt: number, wait: number, timeout: number): Granted =>
+    Effect.as(queues.turn(claim, place, startedAt, { timeout, wait }), place.own)
   return {
     lock: Effect.fnUntraced(function*(name, lease, options) {
       const { permits, timeout, wait } = yield* checkTerms(options)
@@ -62,7 +62,7 @@ export const leasedQueues = (kv: Store): LeasedQueues => {
       if (queuedWith !== permits) {
         return yield* refuse(`this lease is queued with permits ${queuedWith}: ask with the same, or release it first`)
       }
-      return yield* turn(claim, place, startedAt + wait, timeout)
+      return yield* turn(claim, place, startedAt, wait, timeout)
     }),
     campaign: Effect.fnUntraced(function*(name, lease, value, options) {
       const { timeout, wait } = yield* checkTerms(options)
@@ -72,7 +72,7 @@ export const leasedQueues = (kv: Store): LeasedQueues => {
       if (!isSameBytes(place.own.value, value)) {
         yield* queues.update(claim, place.own, value, Math.max(1, startedAt + timeout - (yield* now)))
       }
-      return yield* turn(claim, place, startedAt + wait, timeout)
+      return yield* turn(claim, place, startedAt, wait, timeout)
     }),
     leave: Effect.fnUntraced(function*(kind, name, lease, timeout) {
       const key = keyFor((yield* checkQueueName(kind, name)).prefix, lease)

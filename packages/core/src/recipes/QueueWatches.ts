@@ -5,12 +5,9 @@
 import { Deferred, Effect, Exit, Fiber, Stream } from "effect"
 import type { ReadError } from "../DistKvError.ts"
 import type { Contender } from "../DistKvRecipes.ts"
-import { holderCount } from "./Contenders.ts"
-import { followQueue, type QueueView } from "./Follow.ts"
+import { follow, type Update } from "./Follow.ts"
+import { FollowedQueue, type Verdict } from "./FollowedQueue.ts"
 import type { Store } from "./Store.ts"
-
-/** The end of a wait: the contender holds, or its entry is gone. */
-type Verdict = "holds" | "gone"
 
 interface Waiter {
   readonly own: Contender
@@ -18,25 +15,24 @@ interface Waiter {
   readonly verdict: Deferred.Deferred<Verdict, ReadError>
 }
 
-/** Null if the waiter must wait on. */
-type Judge = (waiter: Waiter) => Verdict | null
-
 interface Shared {
-  readonly waiters: Set<Waiter>
-  /** Judges by the latest view. */
-  judge: Judge
+  /** By the key of their entry. A caller with a lease of its own may wait more than once. */
+  readonly waiters: Map<string, Set<Waiter>>
+  readonly queue: FollowedQueue
   fiber: Fiber.Fiber<void, ReadError> | null
 }
 
-const makeJudge = ({ queue, revision }: QueueView): Judge => {
-  const positions = new Map(queue.map(({ key }, position) => [key, position]))
-  const count = holderCount(queue)
-  return ({ isExclusive, own }) => {
-    if (revision < own.token) return null
-    const position = positions.get(own.key)
-    if (position === undefined || queue[position]!.token !== own.token) return "gone"
-    // The value of a candidate may look like that of a semaphore.
-    return position < (isExclusive ? 1 : count) ? "holds" : null
+/** Judges only the waiters that an update can concern, so that one who gives up costs the others nothing. */
+const takeUpdate = ({ queue, waiters }: Shared, update: Update): void => {
+  queue.apply(update)
+  const keys = update.isReset
+    ? [...waiters.keys()]
+    : [...update.deleted, ...update.entries.map(({ key }) => key), ...queue.holders.keys()]
+  for (const key of keys) {
+    for (const waiter of waiters.get(key) ?? []) {
+      const verdict = queue.judge(waiter.own, waiter.isExclusive)
+      if (verdict !== null) Deferred.doneUnsafe(waiter.verdict, Exit.succeed(verdict))
+    }
   }
 }
 
@@ -48,14 +44,23 @@ export class QueueWatches {
     this.kv = kv
   }
 
+  /** True if at least `count` contenders of this process are still waiting ahead of this one. */
+  hasAhead(prefix: string, { token }: Contender, count: number): boolean {
+    let found = 0
+    for (const [waiter] of this.byPrefix.get(prefix)?.waiters.values() ?? []) {
+      if (waiter!.own.token < token && ++found === count) return true
+    }
+    return false
+  }
+
   awaitVerdict(prefix: string, own: Contender, isExclusive: boolean): Effect.Effect<Verdict, ReadError> {
     return Effect.uninterruptibleMask((restore) => {
       const known = this.byPrefix.get(prefix)
-      const shared: Shared = known ?? { waiters: new Set(), judge: () => null, fiber: null }
+      const shared: Shared = known ?? { waiters: new Map(), queue: new FollowedQueue(prefix), fiber: null }
       const waiter: Waiter = { own, isExclusive, verdict: Deferred.makeUnsafe() }
-      const verdict = shared.judge(waiter)
+      const verdict = shared.queue.judge(own, isExclusive)
       if (verdict !== null) return Effect.succeed(verdict)
-      shared.waiters.add(waiter)
+      shared.waiters.set(own.key, (shared.waiters.get(own.key) ?? new Set<Waiter>()).add(waiter))
       const waiting = Effect.onExit(restore(Deferred.await(waiter.verdict)), () => this.leave(prefix, shared, waiter))
       if (known !== undefined) return waiting
       this.byPrefix.set(prefix, shared)
@@ -68,7 +73,9 @@ export class QueueWatches {
   }
 
   private leave(prefix: string, shared: Shared, waiter: Waiter): Effect.Effect<void> {
-    shared.waiters.delete(waiter)
+    const ofKey = shared.waiters.get(waiter.own.key)!
+    ofKey.delete(waiter)
+    if (ofKey.size === 0) shared.waiters.delete(waiter.own.key)
     if (shared.waiters.size > 0 || shared.fiber === null) return Effect.void
     this.forget(prefix, shared)
     // The waiter may have been resumed by that fiber, and need not wait for the watch to close.
@@ -76,20 +83,14 @@ export class QueueWatches {
   }
 
   private watch(prefix: string, shared: Shared): Effect.Effect<void, ReadError> {
-    return followQueue(this.kv, prefix).pipe(
-      Stream.runForEach((view) =>
-        Effect.sync(() => {
-          shared.judge = makeJudge(view)
-          for (const waiter of shared.waiters) {
-            const verdict = shared.judge(waiter)
-            if (verdict !== null) Deferred.doneUnsafe(waiter.verdict, Exit.succeed(verdict))
-          }
-        })
-      ),
+    return follow(this.kv, { prefix }).pipe(
+      Stream.runForEach((update) => Effect.sync(() => takeUpdate(shared, update))),
       Effect.onError((cause) =>
         Effect.sync(() => {
           this.forget(prefix, shared)
-          for (const { verdict } of shared.waiters) Deferred.doneUnsafe(verdict, Exit.failCause(cause))
+          for (const ofKey of shared.waiters.values()) {
+            for (const { verdict } of ofKey) Deferred.doneUnsafe(verdict, Exit.failCause(cause))
+          }
         })
       )
     )

@@ -5,12 +5,13 @@ import type { LockError } from "../DistKvRecipes.ts"
 import type { Entry } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
 import { Guard, Op, type Responses } from "../Txn.ts"
-import { checkQueueName, type QueueName, refuse } from "./Arguments.ts"
+import { checkQueueName, type QueueName, refuse, type Terms } from "./Arguments.ts"
 import { findPosition, holderCount, keyFor, permitsText, type Queued, toContender, toQueue } from "./Contenders.ts"
 import { type QueueView, whenRemoved } from "./Follow.ts"
 import { describeHolder, holderSuffix } from "./Holder.ts"
 import { QueueWatches } from "./QueueWatches.ts"
 import { now, pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
+import { drawJitterMs } from "./WaitJitter.ts"
 
 /** A request for a lock or a leadership. */
 export interface Claim extends QueueName {
@@ -119,12 +120,13 @@ export class Queues {
     )
   }
 
-  /** Reads the whole queue, unless the place already shows whether the contender must wait. */
+  /** Reads the whole queue, unless the place or the waiters of this process show whether the contender must wait. */
   survey({ permits, prefix }: Claim, place: Place, deadline: number): Effect.Effect<Place, ReadError> {
     const { isPartial, own, view } = place
     if (!isPartial || view.queue.filter(({ token }) => token < own.token).length >= permits) {
       return Effect.succeed(place)
     }
+    if (this.watches.hasAhead(prefix, own, permits)) return Effect.succeed(place)
     return Effect.map(
       retryUntil(this.kv, deadline, (timeout) => this.read(prefix, permits === 1, timeout)),
       (whole) => ({ own, view: whole, isPartial: false })
@@ -135,15 +137,17 @@ export class Queues {
   turn(
     claim: Claim,
     place: Place,
-    deadline: number,
-    timeout: number
+    startedAt: number,
+    terms: Pick<Terms, "timeout" | "wait">
   ): Effect.Effect<void, ReadError | LockLost | LockTimeout> {
     if (isHolding(place)) return Effect.void
-    const waiting = this.wait(claim, place, Math.max(timeout, leastReadMs))
-    if (deadline === Infinity) return waiting
-    const expired = Effect.flatMap(
-      sleepUntil(() => deadline),
-      () => new LockTimeout({ message: `${claim.title} did not become free within the wait limit` })
+    const waiting = this.wait(claim, place, Math.max(terms.timeout, leastReadMs))
+    if (terms.wait === Infinity) return waiting
+    const isBehindWaiters = place.isPartial || findPosition(place.view.queue, place.own) > claim.permits
+    const expired = now.pipe(
+      Effect.flatMap((at) => isBehindWaiters ? drawJitterMs(at - startedAt, terms) : Effect.succeed(0)),
+      Effect.flatMap((jitterMs) => sleepUntil(() => startedAt + terms.wait + jitterMs)),
+      Effect.flatMap(() => new LockTimeout({ message: `${claim.title} did not become free within the wait limit` }))
     )
     return Effect.raceFirst(expired, waiting)
   }

@@ -1,6 +1,6 @@
 /**
  * Finds the `modify` calls of a key that have waited too long to be served. Under overload, and after an outage, the
- * first call would otherwise always be at its deadline, and no write would get the time to succeed (decision 0044).
+ * first call would otherwise always be at its deadline, and no write would get the time to succeed (decision 0045).
  */
 import type { ModifyCall } from "./ModifyCall.ts"
 

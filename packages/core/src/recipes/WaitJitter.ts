@@ -1,5 +1,5 @@
 /**
- * Prolongs the `wait` of a contender that is behind other waiters by a random time (decision 0044).
+ * Prolongs the `wait` of a contender that is behind other waiters by a random time (decision 0045).
  *
  * The entry of a waiter that has given up stays in the queue for the duration of a write. If all waited equally long,
  * the head of an overloaded queue would consist of such entries, and nobody would get the lock. With an exponential

@@ -4,7 +4,7 @@
  * deadlock.
  *
  * Under overload, the first in line would always be the one whose time is almost over, and none would commit. So a
- * transaction that is short of time goes to the back if a rival has more (decision 0044). Nothing fails here: it still
+ * transaction that is short of time goes to the back if a rival has more (decision 0045). Nothing fails here: it still
  * gets a turn if the arrivals end in time.
  */
 import { Latch } from "effect"

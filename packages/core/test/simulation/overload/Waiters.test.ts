@@ -1,0 +1,48 @@
+/** What a waiter in a long queue costs, and how long it waits. */
+import { DistKv } from "@distkv/core"
+import { assert, it } from "@effect/vitest"
+import { Clock, Effect, Random } from "effect"
+import { locksOver } from "../../../src/recipes/Locks.ts"
+import { Queues } from "../../../src/recipes/Queues.ts"
+import { drawJitterMs } from "../../../src/recipes/WaitJitter.ts"
+import { TimeSkips } from "../../../src/TimeSkips.ts"
+import { Load } from "./Load.ts"
+
+it("a semaphore's queue is not read for a waiter that is behind enough others of its process", () => {
+  const { cluster, nodes } = new Load(1, 1)
+  const kv = cluster.call(nodes[0]!, DistKv.use(Effect.succeed))
+  let [lists, holders] = [0, 0]
+  const list = ((options) => Effect.tap(kv.list(options), Effect.sync(() => lists++))) as typeof kv.list
+  const { withLock } = locksOver(new Queues({ ...kv, list }))
+  const enter = (): number => {
+    const before = lists
+    cluster.fork(nodes[0]!, withLock("shop", { permits: 5 })(Effect.delay(Effect.sync(() => holders++), 1000)))
+    cluster.run(30)
+    return lists - before
+  }
+  cluster.run(500)
+  assert.strictEqual(Array.from({ length: 14 }, enter).join(""), "00001111110000")
+  cluster.until("all turns", () => holders === 14)
+})
+
+it.effect.each([
+  { writeMs: 2, wait: 60_000, longestMs: 24 },
+  { writeMs: 500, wait: 100, longestMs: 50 },
+  { writeMs: 500, wait: 60_000, longestMs: 1000 },
+  { writeMs: 500, wait: 0, longestMs: 0 }
+])(
+  "with writes of $writeMs ms, a wait of $wait grows by up to $longestMs",
+  ({ longestMs, wait, writeMs }) =>
+    Effect.gen(function*() {
+      const drawn = yield* Effect.all(Effect.replicate(drawJitterMs(writeMs, { wait, timeout: 5000 }), 500))
+      assert.isAtLeast(Math.min(...drawn), 0)
+      assert.closeTo(Math.max(...drawn), 0.9 * longestMs, 0.1 * longestMs)
+    }).pipe(Random.withSeed(1))
+)
+
+it.effect("a wait is exact where a test advances the time", () =>
+  Effect.gen(function*() {
+    const skips: TimeSkips = { steady: yield* Clock.Clock, kept: new Set(), alarms: new Set(), node: null }
+    const draw = drawJitterMs(5, { wait: 1000, timeout: 5000 })
+    assert.strictEqual(yield* Effect.provideService(draw, TimeSkips, skips), 0)
+  }))

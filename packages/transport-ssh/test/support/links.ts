@@ -47,7 +47,7 @@ export const connectionOf = ({ id, incarnation, publicKey }: Member, links: Link
   const { keys: [key] } = parseAuthorizedKeys(publicKey)
   if (key === undefined || incarnation === null) throw new Error("the member has no key or incarnation")
   const connection = new PeerConnection({ socket, end: () => undefined, rekey: null }, key, null, links.events)
-  const hello = helloOf(id, { incarnation, clusterId: clusterA })
+  const hello = helloOf(id, { incarnation, clusterId: clusterA, run: "1".repeat(16) })
   for (const lane of ["raft", "control"] as const) {
     const channel = unconnectedChannel()
     connection.attach(lane, channel)

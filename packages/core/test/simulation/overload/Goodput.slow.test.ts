@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { calls, Load } from "./Load.ts"
 
 /** So many callers on each node keep the key or the lock busy. */
-const callers = { transaction: 2, listing: 2, update: 5, lock: 3, semaphore: 4 }
+const callers = { transaction: 2, listing: 2, update: 5, lock: 3, semaphore: 8 }
 
 it.each<[keyof typeof calls, workMs: number, linkMs: number, nodes: number, factor: number, limitMs: number]>([
   ["transaction", 1, 2, 1, 10, 200],
@@ -32,7 +32,8 @@ it.each<[keyof typeof calls, workMs: number, linkMs: number, nodes: number, fact
   // The queue has reached its full length by the second half.
   const goodput = count("success", 2 * limitMs, 4 * limitMs) / (2 * limitMs)
   console.log("ROW", row.join(), (goodput / capacity).toFixed(2), ends.length, count("OutcomeUnknown"))
-  assert.isAtLeast(goodput / capacity, isLock || factor === 10 ? 0.5 : 0.8)
+  // A collapse leaves almost nothing. The bound allows for the chance in a few dozen successes.
+  assert.isAtLeast(goodput / capacity, 0.6)
   const [succeeded, unknown] = [count("success"), count("OutcomeUnknown")]
   assert.strictEqual(succeeded + unknown + count(isLock ? "LockTimeout" : "DeadlineExceeded"), ends.length)
   assert.isAtMost(unknown, Math.ceil(ends.length / 100))

@@ -2,6 +2,7 @@
 import { Collection, DistKv, Transaction } from "@distkv/core"
 import { SimCluster } from "@distkv/simulator"
 import { defaultTiming, followersOf, leaderOf, tagOf } from "@distkv/simulator/internal/calls"
+import { assert } from "@effect/vitest"
 import { Effect, Random, Schema, SchemaGetter } from "effect"
 import { readNumber } from "../../transactions/Bank.ts"
 
@@ -78,6 +79,7 @@ export class Load {
     const began = cluster.now
     const fibers = nodes.flatMap((id) => Array.from({ length: callersPerNode }, () => cluster.fork(id, caller)))
     cluster.until("all answers", () => fibers.every((fiber) => fiber.pollUnsafe() !== undefined), 600_000)
+    for (const fiber of fibers) assert.strictEqual(tagOf(fiber.pollUnsafe()!), "success")
     return done / (cluster.now - began)
   }
 

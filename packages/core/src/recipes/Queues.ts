@@ -9,9 +9,9 @@ import { checkQueueName, type QueueName, refuse, type Terms } from "./Arguments.
 import { findPosition, holderCount, keyFor, permitsText, type Queued, toContender, toQueue } from "./Contenders.ts"
 import { type QueueView, whenRemoved } from "./Follow.ts"
 import { describeHolder, holderSuffix } from "./Holder.ts"
-import { QueueWatches } from "./QueueWatches.ts"
 import { now, pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
-import { drawJitterMs } from "./WaitJitter.ts"
+import { QueueWatches } from "./waiting/QueueWatches.ts"
+import { drawJitterMs } from "./waiting/WaitJitter.ts"
 
 /** A request for a lock or a leadership. */
 export interface Claim extends QueueName {

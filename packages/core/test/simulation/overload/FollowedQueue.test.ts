@@ -11,7 +11,7 @@ import {
   type Queued,
   toQueue
 } from "../../../src/recipes/Contenders.ts"
-import { FollowedQueue } from "../../../src/recipes/FollowedQueue.ts"
+import { FollowedQueue } from "../../../src/recipes/waiting/FollowedQueue.ts"
 
 it.effect("through entries, departures, changed permits, detached leases and restarts of the watch", () =>
   Effect.gen(function*() {

@@ -4,7 +4,7 @@ import { assert, it } from "@effect/vitest"
 import { Clock, Effect, Random } from "effect"
 import { locksOver } from "../../../src/recipes/Locks.ts"
 import { Queues } from "../../../src/recipes/Queues.ts"
-import { drawJitterMs } from "../../../src/recipes/WaitJitter.ts"
+import { drawJitterMs } from "../../../src/recipes/waiting/WaitJitter.ts"
 import { TimeSkips } from "../../../src/TimeSkips.ts"
 import { Load } from "./Load.ts"
 

@@ -3,11 +3,11 @@
  * the watch shows the queue at a revision, as a read would.
  */
 import { Deferred, Effect, Exit, Fiber, Stream } from "effect"
-import type { ReadError } from "../DistKvError.ts"
-import type { Contender } from "../DistKvRecipes.ts"
-import { follow, type Update } from "./Follow.ts"
+import type { ReadError } from "../../DistKvError.ts"
+import type { Contender } from "../../DistKvRecipes.ts"
+import { follow, type Update } from "../Follow.ts"
+import type { Store } from "../Store.ts"
 import { FollowedQueue, type Verdict } from "./FollowedQueue.ts"
-import type { Store } from "./Store.ts"
 
 interface Waiter {
   readonly own: Contender

@@ -1,7 +1,7 @@
 /** A queue of contenders that a watch keeps current. Entering and leaving cost the same at any length. */
-import type { Contender } from "../DistKvRecipes.ts"
-import { holderCount, inTurn, type Queued, toContender } from "./Contenders.ts"
-import type { Update } from "./Follow.ts"
+import type { Contender } from "../../DistKvRecipes.ts"
+import { holderCount, inTurn, type Queued, toContender } from "../Contenders.ts"
+import type { Update } from "../Follow.ts"
 
 /** The end of a wait: the contender holds, or its entry is gone. */
 export type Verdict = "holds" | "gone"

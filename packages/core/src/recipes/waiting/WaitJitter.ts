@@ -6,8 +6,8 @@
  * distribution, the first waiter is no more likely to give up than those behind it.
  */
 import { Effect, Random } from "effect"
-import { findTimeSkips } from "../TimeSkips.ts"
-import type { Terms } from "./Arguments.ts"
+import { findTimeSkips } from "../../TimeSkips.ts"
+import type { Terms } from "../Arguments.ts"
 
 /** The mean, in durations of a write. */
 const meanWrites = 4

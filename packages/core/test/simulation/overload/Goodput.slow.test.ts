@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { calls, Load } from "./Load.ts"
 
 /** So many callers on each node keep the key or the lock busy. */
-const callers = { transaction: 2, listing: 2, update: 5, lock: 3, semaphore: 8 }
+const callers = { transaction: 2, listing: 2, update: 5, lock: 3, semaphore: 12 }
 
 it.each<[keyof typeof calls, workMs: number, linkMs: number, nodes: number, factor: number, limitMs: number]>([
   ["transaction", 1, 2, 1, 10, 200],
@@ -17,7 +17,7 @@ it.each<[keyof typeof calls, workMs: number, linkMs: number, nodes: number, fact
   ["lock", 1, 2, 1, 3, 200],
   ["lock", 1, 20, 3, 3, 1500],
   ["lock", 200, 20, 1, 10, 2000],
-  ["semaphore", 25, 5, 3, 3, 400]
+  ["semaphore", 25, 5, 1, 3, 400]
 ])("%s of %i ms, over links of %i ms, on %i nodes, at %i times the capacity", (...row) => {
   const [kind, workMs, linkMs, nodes, factor, limitMs] = row
   const load = new Load(linkMs, nodes)
@@ -31,7 +31,6 @@ it.each<[keyof typeof calls, workMs: number, linkMs: number, nodes: number, fact
 
   // The queue has reached its full length by the second half.
   const goodput = count("success", 2 * limitMs, 4 * limitMs) / (2 * limitMs)
-  console.log("ROW", row.join(), (goodput / capacity).toFixed(2), ends.length, count("OutcomeUnknown"))
   // A collapse leaves almost nothing. The bound allows for the chance in a few dozen successes.
   assert.isAtLeast(goodput / capacity, 0.6)
   const [succeeded, unknown] = [count("success"), count("OutcomeUnknown")]

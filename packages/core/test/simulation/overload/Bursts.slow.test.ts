@@ -63,8 +63,8 @@ it("10,000 sets at once succeed, and then 200 lists of 1,000 entries", () => {
 it("1,000 waiters without wait all get the lock, in the order of their tokens", () => {
   const { cluster, nodes } = new Load(1, 1)
   const tokens: Array<number> = []
-  const hold = DistKv.use((kv) => kv.withLock("shop")(({ token }) => Effect.sync(() => tokens.push(token))))
+  const hold = DistKv.use((kv) => kv.withLock("shop")((token) => Effect.sync(() => tokens.push(token))))
   cluster.call(nodes[0]!, burst(1000, () => hold))
-  assert.lengthOf(tokens, 1000)
+  assert.strictEqual(new Set(tokens).size, 1000)
   assert.deepStrictEqual(tokens, tokens.toSorted((a, b) => a - b))
 })

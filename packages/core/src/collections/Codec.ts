@@ -7,8 +7,15 @@ import { checkValue } from "../requests/WriteChecks.ts"
 import { copyValue } from "./Copy.ts"
 import { writeJson } from "./Json.ts"
 
+/** A stored value that a write replaces. */
+export interface ReplacedValue {
+  readonly bytes: Uint8Array
+  /** What the function got for it, and may have changed since. It only saves reading the bytes again. */
+  readonly output?: unknown
+}
+
 /** What an update has made its value from. */
-export type Replaced<A> = { readonly bytes: Uint8Array } | { readonly initial: A }
+export type Replaced<A> = ReplacedValue | { readonly initial: A }
 
 /**
  * Reads values of type `A` and writes values of type `In`. The error is the reason, as text.
@@ -23,6 +30,10 @@ export interface Codec<A, In = A> {
   readonly decode: (bytes: Uint8Array) => Effect.Effect<A, string>
   /** Compares two results of `decode`. Only a codec with a schema has it. */
   readonly isSame?: (a: A, b: A) => boolean
+  /** A result of `decode` as a JSON tree, if possible in the stored shape. It comes with `isSame`. */
+  readonly toView?: (value: A) => Effect.Effect<unknown, string>
+  /** False if the schema never reads this part of a stored value, such as a total that it derives from others. */
+  readonly looksAt?: (bytes: Uint8Array, path: ReadonlyArray<string | number>) => Effect.Effect<boolean>
 }
 
 /** How a value is stored: as JSON, as the string that it encodes to, or as the bytes that it encodes to. */
@@ -110,6 +121,7 @@ export const schemaCodec = <A, R>(
   return {
     encode,
     isSame: Equal.equals,
+    toView: (value) => toReason(provide(encodeLater(value))),
     encodeNow: (value) => {
       const exit = encodeAtOnce(value)
       // A Schema that waits dies there.

@@ -53,14 +53,14 @@ export class Keyspace<A, In> {
     const { codec, unknownFields } = this
     const encode = (given: In): Effect.Effect<Uint8Array, string> =>
       unknownFields !== null && replaced !== undefined && "bytes" in replaced
-        ? Effect.flatMapEager(codec.encode(given, replaced), (next) => unknownFields.carryOver(replaced.bytes, next))
+        ? Effect.flatMapEager(codec.encode(given, replaced), (next) => unknownFields.carryOver(replaced, next))
         : codec.encode(given, replaced)
     return this.nameKey(key, runCodec(encode, value))
   }
 
   /** Call it after the write of a value that has replaced another. */
   warnOfDroppedField(): Effect.Effect<void> {
-    return this.unknownFields?.warn() ?? Effect.void
+    return this.unknownFields?.losses.warn() ?? Effect.void
   }
 
   /** Returns an `Exit` unless the codec has to wait. */

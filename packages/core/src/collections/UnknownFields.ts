@@ -1,148 +1,163 @@
 /**
- * Finds the stored fields that a write would drop only because its schema does not know them, and keeps them or warns.
- *
- * A Standard Schema does not list its fields, so they are found by trial: a field is unknown if the stored value reads
- * the same with something else in its place.
+ * Finds the stored fields that a write would lose only because its schema does not know them, and keeps them or warns.
+ * A field is unknown if the stored value reads the same with something else in its place.
  *
  * Invariant (I227): a value with the kept fields reads as it does without them. So a known field can be removed.
  */
-import { Effect, Option, Predicate } from "effect"
-import { type Codec, jsonCodec, runCodec } from "./Codec.ts"
-import { isPlainObject } from "./Json.ts"
+import { Effect } from "effect"
+import type { Codec, ReplacedValue } from "./Codec.ts"
+import { type Differences, findDifferences, hasAllFields, isCovered, listMissing } from "./fields/Differences.ts"
+import { type LossCause, Losses } from "./fields/Losses.ts"
+import { Places } from "./fields/Places.ts"
+import {
+  type Field,
+  parseStored,
+  type Path,
+  readAt,
+  toBytes,
+  toCanonical,
+  toPattern,
+  withFields
+} from "./fields/StoredJson.ts"
+import {
+  fallsBack,
+  findReordered,
+  ignores,
+  isLoose,
+  passesOn,
+  readSubject,
+  selectIgnored,
+  type Subject,
+  trialValue
+} from "./fields/Trials.ts"
 
-interface Field {
-  readonly path: ReadonlyArray<string>
-  readonly value: unknown
+/** For one kind of warning, no more fields than this are tried in one write. */
+const maxTrialsForWarning = 32
+
+/** A stored value, compared with the one that replaces it. */
+interface Comparison extends Omit<Differences, "hidden"> {
+  readonly before: Subject
+  readonly view: unknown
+  readonly after: unknown
+  readonly unknown: ReadonlyArray<Field>
+  readonly missing: ReadonlyArray<Field>
+  readonly places: Places
 }
 
-/** A value that the schema of a known field refuses, or at least shows in its output. */
-const trialValue = [{ "distkv trial": [] }, 0]
-
-/** For a warning, no more fields than this are tried in one write. */
-const maxTrialsForWarning = 8
-/** A program may make a collection for each of its users. */
-const maxWarnedPrefixes = 100
-
-const warnedPrefixes = new WeakMap<object, Set<string>>()
-const encoder = new TextEncoder()
-
-const toBytes = (json: unknown): Uint8Array => encoder.encode(JSON.stringify(json))
-
-/** The fields of `before` that `after` lacks, in the objects that both have. */
-const listRemoved = (before: unknown, after: unknown, path: Field["path"] = []): ReadonlyArray<Field> => {
-  if (!isPlainObject(before) || !isPlainObject(after)) return []
-  const removed: Array<Field> = []
-  for (const name of Object.keys(before)) {
-    const value = before[name]
-    if (!Object.hasOwn(after, name)) removed.push({ path: [...path, name], value })
-    else if (typeof value === "object") {
-      for (const field of listRemoved(value, after[name], [...path, name])) removed.push(field)
+const compare = Effect.fnUntracedEager(function*(before: Subject, after: unknown): Effect.fn.Return<Comparison> {
+  const { json } = before
+  const [root, view] = [{ path: [], value: json }, yield* before.show([])]
+  const found: Differences = { hidden: [], altered: [], longNumbers: [] }
+  findDifferences(root, view, after, found)
+  const unknown = new Set<Field>()
+  while (found.hidden.length > 0) {
+    const hidden = found.hidden.splice(0)
+    for (const field of yield* selectIgnored(before, hidden, () => trialValue)) unknown.add(field)
+    // A field that the schema renames may have unknown fields of its own.
+    for (const field of hidden) {
+      if (!unknown.has(field)) findDifferences(field, undefined, undefined, { ...found, altered: [] })
     }
   }
-  return removed
-}
+  const known = withFields(json, Array.from(unknown, ({ path }) => ({ path, value: undefined })))
+  const places = new Places({ json, known, view, reordered: yield* findReordered(before, view) }, after)
+  return { ...found, before, view, after, places, unknown: [...unknown], missing: listMissing([root], [after]) }
+})
 
-/** True if the schema's output has the field, or has turned an object above it into an array, a Map or a Set. */
-const isInOutput = (output: unknown, [name, ...rest]: Field["path"]): boolean => {
-  if (name === undefined) return true
-  if (!Predicate.isObjectKeyword(output)) return false
-  if (Symbol.iterator in output && ("length" in output || "size" in output)) return true
-  return Object.hasOwn(output, name) && isInOutput(Reflect.get(output, name), rest)
-}
-
-const addFields = (json: unknown, fields: ReadonlyArray<Field>): Uint8Array => {
-  const copy: object = JSON.parse(JSON.stringify(json))
-  for (const { path, value } of fields) {
-    const parent = path.slice(0, -1).reduce<object>((part, name) => Reflect.get(part, name), copy)
-    // An assignment to a field named __proto__ would change the prototype.
-    Object.defineProperty(parent, path.at(-1)!, { value, enumerable: true })
+/** One field of each pattern for which the new value may have `expected(path)`, and which no warning has named. */
+const selectSuspects = (
+  { after, places }: Comparison,
+  losses: Losses,
+  fields: ReadonlyArray<Field>,
+  expected: (path: Path) => unknown
+): ReadonlyArray<Path> => {
+  const suspects = new Map<string, Path>()
+  for (const { path } of fields) {
+    if (suspects.size === maxTrialsForWarning) break
+    if (suspects.has(toPattern(path)) || !losses.isNew(path)) continue
+    const place = places.find(path)
+    if (place === "removed") continue
+    if (place === "unmatched" || toCanonical(readAt(after, place)) === toCanonical(expected(path))) {
+      suspects.set(toPattern(path), path)
+    }
   }
-  return toBytes(copy)
+  return [...suspects.values()]
 }
 
-/** Those of the fields that make no difference to how `json` reads, if they are set to `choose(field)`. */
-const selectIgnored = Effect.fnUntracedEager(function*<A, In>(
-  codec: Codec<A, In>,
-  json: unknown,
-  given: ReadonlyArray<Field>,
-  choose: (field: Field) => unknown
-): Effect.fn.Return<ReadonlyArray<Field>> {
-  const read = (fields: ReadonlyArray<Field>): Effect.Effect<Option.Option<A>> =>
-    Effect.matchEager(
-      runCodec(codec.decode, addFields(json, fields.map((field) => ({ ...field, value: choose(field) })))),
-      { onSuccess: Option.some, onFailure: Option.none }
-    )
-  const isSame = Option.makeEquivalence(codec.isSame!)
-  const output = given.length === 0 ? Option.none() : yield* read([])
-  if (Option.isNone(output)) return []
-  const fields = given.filter(({ path }) => !isInOutput(output.value, path))
-  if (fields.length === 0 || isSame(output, yield* read(fields))) return fields
-  const ignored: Array<Field> = []
-  for (const field of fields) {
-    const tried = yield* read([field])
-    // A default from the clock or from chance makes readings differ. Then it is enough that the schema accepts it.
-    if (Option.isSome(tried) && (isSame(output, tried) || !isSame(output, yield* read([])))) ignored.push(field)
+/** These losses cannot be told from deliberate writes, so they are only reported. */
+const noteOverwritten = Effect.fnUntracedEager(function*<A, In>(
+  { codec, losses }: UnknownFields<A, In>,
+  comparison: Comparison
+): Effect.fn.Return<void> {
+  const { altered, before, missing, view } = comparison
+  for (const path of selectSuspects(comparison, losses, altered, (at) => readAt(view, at))) {
+    if (!(yield* fallsBack(before, path))) continue
+    if (codec.looksAt === undefined || (yield* codec.looksAt(toBytes(before.json), path))) losses.note("fallback", path)
   }
-  return ignored
+  const shown = missing.filter(({ path }) => readAt(view, path) !== undefined)
+  const omitted = selectSuspects(comparison, losses, shown, () => undefined)
+  for (const siblings of Map.groupBy(omitted, (path) => toPattern(path.slice(0, -1))).values()) {
+    if (!(yield* isLoose(before, siblings[0]!.slice(0, -1)))) continue
+    for (const path of siblings) if (yield* passesOn(before, path)) losses.note("omitted", path)
+  }
+})
+
+/** The fields to restore, at their places in the new value. It notes the others as lost. */
+const placeFields = <A, In>(
+  { keeps, losses }: UnknownFields<A, In>,
+  { after, longNumbers, places, unknown }: Comparison
+): ReadonlyArray<Field> => {
+  const place = ({ path, value }: Field, unwritten: unknown, cause: LossCause): ReadonlyArray<Field> => {
+    const found = places.find(path)
+    if (found === "removed" || (found !== "unmatched" && readAt(after, found) !== unwritten)) return []
+    if (keeps && found !== "unmatched") return [{ path: found, value }]
+    losses.note(cause, path)
+    return []
+  }
+  return [
+    ...unknown.flatMap((field) => place(field, undefined, keeps ? "unmatched" : "withoutOption")),
+    ...longNumbers.flatMap((field) => place(field, Number(toCanonical(field.value)), "rounded"))
+  ]
+}
+
+/** Null if there is nothing to add to the new value. */
+const restore = Effect.fnUntracedEager(function*<A, In>(
+  owner: UnknownFields<A, In>,
+  stored: unknown,
+  after: unknown
+): Effect.fn.Return<Uint8Array | null> {
+  const before = yield* readSubject(owner.codec, stored)
+  if (before === null) return null
+  const comparison = yield* compare(before, after)
+  const placed = placeFields(owner, comparison)
+  yield* noteOverwritten(owner, comparison)
+  const next = placed.length === 0 ? null : yield* readSubject(owner.codec, after)
+  const harmless = next === null ? [] : yield* selectIgnored(next, placed, ({ value }) => value)
+  // Fields that make no difference one by one may still make one together.
+  const kept = new Set(next === null || harmless === placed || (yield* ignores(next, harmless)) ? harmless : [])
+  for (const field of placed) if (!kept.has(field)) owner.losses.note("conflicting", field.path)
+  return kept.size === 0 ? null : toBytes(withFields(after, [...kept]))
 })
 
 export class UnknownFields<A, In> {
-  private readonly prefix: string
-  private readonly codec: Codec<A, In>
-  private readonly keeps: boolean
-  private readonly warned: Set<string>
-  private warning: string | null = null
+  readonly codec: Codec<A, In>
+  readonly keeps: boolean
+  readonly losses: Losses
 
-  /** The codec must store JSON, and have `isSame`. Unless it `keeps` the fields, it warns once per store and prefix. */
+  /** The codec must store JSON, and have `isSame` and `toView`. */
   constructor(store: object, prefix: string, codec: Codec<A, In>, keeps: boolean) {
-    this.prefix = prefix
     this.codec = codec
     this.keeps = keeps
-    this.warned = warnedPrefixes.get(store) ?? new Set()
-    warnedPrefixes.set(store, this.warned)
+    this.losses = new Losses(store, prefix)
   }
 
-  /** The bytes to store when `next` replaces `stored`. Returns an `Exit` if the codec does. */
-  carryOver(stored: Uint8Array, next: Uint8Array): Effect.Effect<Uint8Array, string> {
-    if (!this.keeps && !this.mayWarn()) return Effect.succeed(next)
-    // A transaction may replace a value that is no JSON, and so has no fields.
-    const parsed = Effect.catchEager(jsonCodec.decode(stored), () => Effect.succeed(null))
-    return Effect.flatMapEager(
-      parsed,
-      (before) =>
-        Effect.flatMapEager(jsonCodec.decode(next), (after) =>
-          Effect.mapEager(this.find(before, after), (fields) => {
-            if (fields.length === 0) return next
-            if (this.keeps) return addFields(after, fields)
-            this.noteDropped(fields[0]!)
-            return next
-          }))
-    )
-  }
-
-  /** Call it after a write. `carryOver` cannot log, because it runs within the synchronous function of `modify`. */
-  warn(): Effect.Effect<void> {
-    if (this.warning === null || !this.mayWarn()) return Effect.void
-    this.warned.add(this.prefix)
-    return Effect.logWarning(this.warning)
-  }
-
-  private mayWarn(): boolean {
-    return this.warned.size < maxWarnedPrefixes && !this.warned.has(this.prefix)
-  }
-
-  private find(before: unknown, after: unknown): Effect.Effect<ReadonlyArray<Field>> {
-    const removed = listRemoved(before, after)
-    if (removed.length === 0) return Effect.succeed(removed)
-    return Effect.flatMapEager(
-      selectIgnored(this.codec, before, this.keeps ? removed : removed.slice(-maxTrialsForWarning), () => trialValue),
-      (unknown) => selectIgnored(this.codec, after, unknown, ({ value }) => value)
-    )
-  }
-
-  private noteDropped({ path }: Field): void {
-    this.warning = `a write to the collection ${JSON.stringify(this.prefix)} has dropped the stored field ` +
-      `${JSON.stringify(path.join("."))}, which its schema does not know. Give the collection ` +
-      "keepUnknownFields: true to keep such fields, or false to drop them without this warning"
+  /** The bytes to store when `next` replaces a value. Returns an `Exit` if the codec does. */
+  carryOver({ bytes, output }: ReplacedValue, next: Uint8Array): Effect.Effect<Uint8Array> {
+    if (!this.keeps && !this.losses.hasRoom) return Effect.succeed(next)
+    const [before, after] = [parseStored(bytes), parseStored(next)]
+    // Most writes drop no field, and change only what the function has seen as it is stored. They need no trial.
+    if (before === undefined || (hasAllFields(before, after) && isCovered(before, after, output))) {
+      return Effect.succeed(next)
+    }
+    return Effect.mapEager(restore(this, before, after), (restored) => restored ?? next)
   }
 }

@@ -64,7 +64,10 @@ const takeStep = <A, In>(
   // The function may change its argument and be called again, so it gets a copy.
   if (entry === null) return initial === undefined ? null : makeStep(null, change(copyValue(initial), { initial }))
   const bytes = entry.value
-  return makeStep(bytes, Effect.flatMapEager(keys.decode(owned(entry)), ({ value }) => change(value, { bytes })))
+  return makeStep(
+    bytes,
+    Effect.flatMapEager(keys.decode(owned(entry)), ({ value }) => change(value, { bytes, output: value }))
+  )
 }
 
 const late = (): Effect.Effect<never, DeadlineExceeded> =>

@@ -5,9 +5,9 @@ import { types } from "node:util"
 import type { StandardSchema } from "../api/StandardSchema.ts"
 import type { ClockChecks } from "./ClockChecks.ts"
 import { fixDefaults } from "./Defaults.ts"
-import { isSame, toTree } from "./Trees.ts"
+import { isSame, type Path, readAt, toTree, type Tree } from "./Trees.ts"
 import { checkUntouched, type Reading, readInitial } from "./Untouched.ts"
-import { makeValidate, type Read } from "./Validate.ts"
+import { makeValidate, type Read, tryReading } from "./Validate.ts"
 
 const dateRemedy = " (JSON stores a Date as a string, so the schema must accept one, as z.coerce.date() does)"
 
@@ -15,6 +15,20 @@ const dateRemedy = " (JSON stores a Date as a string, so the schema must accept 
 const hasDate = (value: unknown): boolean =>
   typeof value === "object" && value !== null &&
   ("toJSON" in value ? types.isDate(value) : Object.values(value).some(hasDate))
+
+/** Puts a getter into the input, to see whether the schema reads that part. */
+const looksAt = (read: Read, input: Tree, path: Path): Effect.Effect<boolean> => {
+  if (path.length === 0) return Effect.succeed(true)
+  let [value, hasLooked] = [readAt(input, path), false]
+  Object.defineProperty(readAt(input, path.slice(0, -1)), path.at(-1)!, {
+    get: (): Tree => {
+      hasLooked = true
+      return value
+    },
+    set: (next: Tree): void => void (value = next)
+  })
+  return Effect.mapEager(tryReading(read, input), () => hasLooked)
+}
 
 export const makeStandardCodec = <In, A>(
   schema: StandardSchema<In, A>,
@@ -43,6 +57,8 @@ export const makeStandardCodec = <In, A>(
   return {
     decode: (bytes) => Effect.flatMapEager(plain.decode(bytes), validate),
     isSame: (a, b) => isSame(toTree(a), toTree(b)),
+    toView: (value) => Effect.succeed(toTree(value)),
+    looksAt: (bytes, path) => looksAt(read, JSON.parse(new TextDecoder().decode(bytes)), path),
     encode: (value, replaced) =>
       Effect.flatMapEager(plain.encode(value), (bytes) => {
         const checked = Effect.mapErrorEager(

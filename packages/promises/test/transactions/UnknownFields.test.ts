@@ -112,7 +112,7 @@ it.each<[string, z.ZodType, string, unknown, string]>([
   ["a renamed field", optional.transform(({ a }) => ({ b: a })), '{"a":1,"x":1}', {}, '{"x":1}'],
   ["a field that the output hides", optional.transform(() => ({})), '{"a":1}', {}, "{}"],
   ["the fields of a union's cases", union, '{"t":1,"a":1,"b":1,"x":1}', { t: 2 }, '{"t":2,"x":1}'],
-  ["a field in an array", z.array(optional), '[{"x":1}]', [{}], "[{}]"],
+  ["a field of a changed element", z.array(optional), '[{"x":1}]', [{ a: 1 }], '[{"a":1}]'],
   [
     "nothing beside a random default",
     z.object({ a: z.number().default(Math.random) }),

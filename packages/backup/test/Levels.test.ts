@@ -1,8 +1,9 @@
 /** I140: a start from the bucket keeps the level of its data, and the time that is left for a rollback. */
+import { DistKv, Transaction } from "@distkv/core"
 import { findNodeCalls } from "@distkv/core/internal/simulator"
 import { BucketWorld, finishUpgrade, setLevel, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
-import { Effect } from "effect"
+import { Array as Arr, Effect } from "effect"
 import { leaderOf, write } from "./worlds.ts"
 
 const readLevel = (world: BucketWorld): number =>
@@ -16,19 +17,39 @@ const startAnew = (world: BucketWorld): void => {
   world.awaitServing()
 }
 
-it.each([1, 2])("a start from the bucket neither finishes an upgrade from level %i, nor undoes its finish", (level) => {
+it.each([1, 2, 3])(
+  "a start from the bucket neither finishes an upgrade from level %i, nor undoes its finish",
+  (level) => {
+    const world = new BucketWorld({ expect: 1 })
+    const { replicas } = world
+    setLevel(replicas, level)
+    world.add()
+    replicas.awaitWhole()
+    setLevel(replicas, 4)
+    replicas.run(2 * T)
+    const { upgrade } = replicas.status(leaderOf(world))!
+    assert.isNumber(upgrade?.finishesAt)
+    startAnew(world)
+    assert.deepStrictEqual([readLevel(world), replicas.status(leaderOf(world))!.upgrade], [level, upgrade])
+    replicas.node(leaderOf(world)).fork(finishUpgrade)
+    startAnew(world)
+    assert.strictEqual(readLevel(world), 4)
+  }
+)
+
+it("a start from the bucket replays writes of 1,000 keys (I251)", () => {
   const world = new BucketWorld({ expect: 1 })
   const { replicas } = world
-  setLevel(replicas, level)
+  const keys = Arr.makeBy(1000, (i) => `wide/${i}`)
+  const rewrite = Transaction.run((tx) =>
+    Effect.forEach(keys, (key) => Effect.andThen(tx.get(key), tx.set(key, key)), { concurrency: "unbounded" })
+  )
   world.add()
   replicas.awaitWhole()
-  setLevel(replicas, 3)
   replicas.run(2 * T)
-  const { upgrade } = replicas.status(leaderOf(world))!
-  assert.isNumber(upgrade?.finishesAt)
+  replicas.call(leaderOf(world), (kv) => kv.setMany(keys.map((key) => [key, ""])))
+  replicas.call(leaderOf(world), (kv) => Effect.provideService(rewrite, DistKv, kv))
   startAnew(world)
-  assert.deepStrictEqual([readLevel(world), replicas.status(leaderOf(world))!.upgrade], [level, upgrade])
-  replicas.node(leaderOf(world)).fork(finishUpgrade)
-  startAnew(world)
-  assert.strictEqual(readLevel(world), 3)
+  const { entries } = replicas.call(leaderOf(world), (kv) => kv.getMany(keys))
+  assert.deepStrictEqual(entries.map((entry) => entry?.version === 2 && Buffer.from(entry.value).toString()), keys)
 })

@@ -13,17 +13,17 @@ describe("the decoders of bodies", () => {
   it("count a list before they decode an element", () => {
     const tooMany = (parse: Parse, name: string, count: number) =>
       refusal(parse, JSON.stringify({ [name]: Array(count).fill("invalid") }))
-    assert.include(tooMany(parseTxn, "if", 129), "if has 129 guards, and the limit is 128")
-    assert.include(tooMany(parseTxn, "then", 129), "then has 129 operations")
-    assert.include(tooMany(parseTxn, "else", 129), "else has 129 operations")
-    assert.include(tooMany(parseSetMany, "entries", 129), "1 to 128 keys, not 129")
+    assert.include(tooMany(parseTxn, "if", 1001), "if has 1001 guards, and the limit is 1000")
+    assert.include(tooMany(parseTxn, "then", 1001), "then has 1001 operations")
+    assert.include(tooMany(parseTxn, "else", 1001), "else has 1001 operations")
+    assert.include(tooMany(parseSetMany, "entries", 1001), "1 to 1000 keys, not 1001")
     assert.include(tooMany(parseWatchMany, "watches", 10_001), "1 to 10000 watches")
   })
 
   it("accept the longest lists", () => {
     const accepts = (parse: Parse, json: unknown) => assert.isTrue(Result.isSuccess(parse(JSON.stringify(json))))
-    accepts(parseTxn, { then: Array.from({ length: 128 }, () => ({ list: {} })) })
-    accepts(parseSetMany, { entries: Array.from({ length: 128 }, () => ({ key: "a", value: "" })) })
+    accepts(parseTxn, { then: Array.from({ length: 1000 }, () => ({ list: {} })) })
+    accepts(parseSetMany, { entries: Array.from({ length: 1000 }, () => ({ key: "a", value: "" })) })
     accepts(parseWatchMany, { watches: Array.from({ length: 10_000 }, () => ({ id: "" })) })
   })
 

@@ -269,7 +269,7 @@ export class DistKv extends Context.Service<DistKv, {
     key: string,
     options?: ReadOptions & AtRevision<At>
   ) => Effect.Effect<ReadEntry, KeyNotFound | ReadError | IfPast<At>>
-  /** Reads up to 128 keys at one revision. Together, their values may have 16 MiB. */
+  /** Reads up to 1,000 keys at one revision. Together, their values may have 16 MiB. */
   readonly getMany: (
     keys: ReadonlyArray<string>,
     options?: ReadOptions & AtRevision
@@ -279,7 +279,7 @@ export class DistKv extends Context.Service<DistKv, {
     value: Uint8Array | string,
     options?: SetOptions & LeaseOption<Id>
   ) => Effect.Effect<SetResult, WriteError | IfLeased<Id>>
-  /** Sets up to 128 different keys atomically, at one revision. */
+  /** Sets up to 1,000 different keys atomically, at one revision. */
   readonly setMany: (
     entries: ReadonlyArray<readonly [key: string, value: Uint8Array | string]>,
     options?: WriteOptions

@@ -12,7 +12,7 @@ const txn = HttpApiEndpoint.post("txn", "/v1/txn", {
 }).annotate(
   OpenApi.Description,
   "Executes the operations of `then` if all guards in `if` hold, otherwise those of `else`: atomically, in their " +
-    "order, and at one revision. Values are base64. There are at most 128 guards, and 128 operations in a branch. " +
+    "order, and at one revision. Values are base64. There are at most 1,000 guards, and 1,000 operations in a branch. " +
     "Together, they return at most 16 MiB, and read, count and delete at most 10,000 entries. Each key is changed " +
     "only once. If an operation cannot be done, the call fails and changes nothing.\n\n" +
     "A `set` has the options of `PUT /v1/kv/{key}`: `previous`, `ttl`, `lease`, `keepLease` and `keepValue`, the last " +

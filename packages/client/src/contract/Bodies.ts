@@ -1,5 +1,5 @@
 /** Decodes the request bodies that are lists of entries or watches. Each list is counted before it is decoded. */
-import { InvalidRequest, maxTxnOperations } from "@distkv/core/internal/contract"
+import { InvalidRequest, maxWideTxnOperations } from "@distkv/core/internal/contract"
 import { Predicate, Result, Schema } from "effect"
 import { parseJson } from "./JsonScan.ts"
 import type { WatchManyJson } from "./WatchWire.ts"
@@ -30,8 +30,8 @@ export const parseSetMany = (
   text: string
 ): Result.Result<ReadonlyArray<readonly [key: string, value: Uint8Array]>, InvalidRequest> =>
   Result.flatMap(parseList(text, "entries", entriesShape), (list) => {
-    if (list.length > maxTxnOperations) {
-      return invalid(`one call sets 1 to ${maxTxnOperations} keys, not ${list.length}`)
+    if (list.length > maxWideTxnOperations) {
+      return invalid(`one call sets 1 to ${maxWideTxnOperations} keys, not ${list.length}`)
     }
     const entries = decodeEntries(list)
     return Result.isFailure(entries)

@@ -8,7 +8,7 @@ import {
   InvalidRequest,
   JobClaim,
   Key,
-  maxTxnOperations,
+  maxWideTxnOperations,
   millisOf,
   type Op,
   Revision,
@@ -123,10 +123,10 @@ const refuse = (flaw: string): InvalidRequest => new InvalidRequest({ message: `
 const decodeTxn = (json: unknown): Result.Result<Txn, InvalidRequest> => {
   for (const name of ["if", "then", "else"]) {
     const parts = Predicate.hasProperty(json, name) ? json[name] : undefined
-    if (Array.isArray(parts) && parts.length > maxTxnOperations) {
+    if (Array.isArray(parts) && parts.length > maxWideTxnOperations) {
       const count = `${parts.length} ${name === "if" ? "guards" : "operations"}`
       return Result.fail(
-        refuse(`${name} has ${count}, and the limit is ${maxTxnOperations}: use fewer, or several txns`)
+        refuse(`${name} has ${count}, and the limit is ${maxWideTxnOperations}: use fewer, or several txns`)
       )
     }
   }

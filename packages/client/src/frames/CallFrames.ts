@@ -103,6 +103,9 @@ export interface ReceivedCall {
 
 const valueWeight = 64
 
+/** A txn has up to 3,000 guards and operations, so it may have this many times the values of other calls. */
+const txnValuesFactor = 4
+
 const readArguments = (frame: FrameReader, name: RequestName, budget: Budget): ReadonlyArray<unknown> => {
   if (name === "set") return [frame.text(), frame.copy(frame.left)]
   const args = name === "get" || name === "delete" ? [frame.text()] : readValue(frame, budget)
@@ -130,7 +133,11 @@ export const readCall = (frame: FrameReader, sessions: SessionCache, maxValues: 
     : { session: sessions.toText(frame.f64()), sequence: frame.f64() }
   const traceparent = (flags & Flag.Traced) === 0 ? undefined : frame.text()
   const hasOtherOptions = (flags & Flag.Options) !== 0
-  const budget = { most: maxValues, used: 0, allowsBytes: name === "setMany" }
+  const budget = {
+    most: name === "txn" ? txnValuesFactor * maxValues : maxValues,
+    used: 0,
+    allowsBytes: name === "setMany"
+  }
   const options: ReceivedOptions = hasOtherOptions ? readOptions(frame, timeout, budget) : { timeout }
   if (idempotencyKey !== undefined) options.idempotencyKey = idempotencyKey
   const args = readArguments(frame, name, budget)

@@ -14,8 +14,12 @@ import { maxTxnEntries, PastReadSizes, SetFlaw, TxnGuard, TxnOperation } from ".
 
 export { KeyRange, maxDeleteRange }
 
-/** The most keys that one multi-key command writes. */
+/** The number of guards, and of operations in a branch, that every cluster takes, also during an upgrade. */
+// Replicas apply nested txns with this limit, so changing it would make them diverge.
 export const maxTxnOperations = 128
+
+/** The most guards of a txn, operations in one of its branches, and keys of `setMany` or `getMany`. */
+export const maxWideTxnOperations = 1000
 
 /** One key of a multi-key command. */
 const TxnPut = Schema.Struct({ key: Key, value: Schema.Uint8Array })
@@ -85,16 +89,16 @@ export const Command = Schema.TaggedUnion({
   },
   Txn: {
     puts: Schema.Array(TxnPut).check(
-      Schema.isMaxLength(maxTxnOperations),
+      Schema.isMaxLength(maxWideTxnOperations),
       Schema.makeFilter((puts: ReadonlyArray<typeof TxnPut.Type>) =>
         new Set(puts.map((put) => put.key)).size === puts.length || "a key may be written only once"
       )
     )
   },
   GuardedTxn: {
-    guards: Schema.Array(Schema.Union([TxnGuard, UnchangedGuard])).check(Schema.isMaxLength(maxTxnOperations)),
-    whenHeld: Schema.Array(TxnOperation).check(Schema.isMaxLength(maxTxnOperations)),
-    otherwise: Schema.Array(TxnOperation).check(Schema.isMaxLength(maxTxnOperations)),
+    guards: Schema.Array(Schema.Union([TxnGuard, UnchangedGuard])).check(Schema.isMaxLength(maxWideTxnOperations)),
+    whenHeld: Schema.Array(TxnOperation).check(Schema.isMaxLength(maxWideTxnOperations)),
+    otherwise: Schema.Array(TxnOperation).check(Schema.isMaxLength(maxWideTxnOperations)),
     grant: Schema.optionalKey(Grant),
     claim: Schema.optionalKey(JobClaim),
     pastReads: Schema.optionalKey(PastReadSizes)
@@ -173,7 +177,7 @@ export const Outcome = Schema.TaggedUnion({
   TxnRefused: {
     revision: Revision,
     succeeded: Schema.Boolean,
-    place: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxTxnOperations - 1 })),
+    place: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxWideTxnOperations - 1 })),
     flaw: SetFlaw
   },
   SessionOpened: { revision: Revision, session: SessionId },
@@ -244,7 +248,7 @@ const flaws = SetFlaw.literals
 /** The highest number in an outcome of a txn. */
 export const maxNumberIn: Readonly<Partial<Record<FormatName, number>>> = {
   TxnDone: 2 * maxTxnEntries + 1,
-  TxnRefused: 2 * flaws.length * maxTxnOperations - 1
+  TxnRefused: 2 * flaws.length * maxWideTxnOperations - 1
 }
 
 /**

@@ -94,8 +94,9 @@ export const ownFeatures: number = Object.values(feature).reduce((all, bit) => a
  * - Level 2 is `RaiseLevel`, and all else that 0.5.0 cannot read.
  * - Level 3 is the guard for an unchanged range, `voter` and `disk` in `LinkReport`, and all else that 0.6.0 cannot
  *   read.
+ * - Level 4 is txns with more than 128 guards or operations, and all else that 0.7.0 cannot read.
  */
-export const releaseOfLevel: ReadonlyArray<string> = ["0.4.0", "0.5.0", "0.6.0"]
+export const releaseOfLevel: ReadonlyArray<string> = ["0.4.0", "0.5.0", "0.6.0", "0.7.0"]
 
 /** The level of this program. */
 export const ownLevel: number = releaseOfLevel.length

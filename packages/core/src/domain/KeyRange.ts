@@ -1,6 +1,7 @@
 /** Ranges of keys, as commands name them. */
 import { Schema } from "effect"
 import { isBound, Key } from "./Entry.ts"
+import { type KeyInterval, keysWith } from "./KeyInterval.ts"
 
 /** The most entries that one range delete removes. */
 export const maxDeleteRange = 10_000
@@ -22,3 +23,8 @@ export const KeyRange = Schema.TaggedUnion({
   All: {}
 })
 export type KeyRange = typeof KeyRange.Type
+
+export const rangeToInterval = (range: KeyRange): KeyInterval =>
+  range._tag === "Between"
+    ? { from: range.from ?? "", to: range.to }
+    : keysWith(range._tag === "All" ? "" : range.prefix)

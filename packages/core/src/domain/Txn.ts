@@ -1,7 +1,8 @@
 /** The parts of a transaction with guards: what it compares, what it does, and what it answers. */
 import { Schema } from "effect"
-import { compareKeys, type Entry, Key } from "./Entry.ts"
-import { Bound, KeyRange, maxDeleteRange } from "./KeyRange.ts"
+import { SortedKeys } from "./calls/SortedKeys.ts"
+import { type Entry, Key } from "./Entry.ts"
+import { Bound, KeyRange, maxDeleteRange, rangeToInterval } from "./KeyRange.ts"
 import { LeaseId, Ttl } from "./Lease.ts"
 import { Revision } from "./Position.ts"
 
@@ -166,22 +167,12 @@ export const conflictIn = (operations: ReadonlyArray<TxnOperation>): Key | null 
     set.add(operation.key)
   }
   if (set.size === 0) return null
+  let sorted: SortedKeys<Key> | undefined
   for (const operation of operations) {
     if (operation._tag === "Delete" && set.has(operation.key)) return operation.key
     if (operation._tag !== "DeleteRange") continue
-    for (const key of set) if (isInRange(operation.range, key)) return key
+    const [key] = (sorted ??= new SortedKeys([...set])).within(rangeToInterval(operation.range))
+    if (key !== undefined) return key
   }
   return null
-}
-
-const isInRange = (range: KeyRange, key: Key): boolean => {
-  switch (range._tag) {
-    case "All":
-      return true
-    case "Prefix":
-      return key.startsWith(range.prefix)
-    case "Between":
-      return (range.from === null || compareKeys(key, range.from) >= 0) &&
-        (range.to === null || compareKeys(key, range.to) < 0)
-  }
 }

@@ -10,6 +10,7 @@ import type {
   ReadOptions
 } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
+import { maxWideTxnOperations } from "../domain/Command.ts"
 import type { Key } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
 import {
@@ -34,8 +35,6 @@ export { compactCommand, deleteCommand, deleteRangeCommand, setCommand, setManyC
 
 const defaultLimit = 1000
 const maxLimit = 10_000
-/** The most keys of one `getMany`. */
-const maxKeys = 128
 
 const readNames = [...callNames, "consistency", "minRevision", "atRevision"] as const satisfies ReadonlyArray<
   keyof (ReadOptions & AtRevision)
@@ -85,8 +84,8 @@ export const atOf = (options: AtRevision | undefined): Checked<Revision | null> 
   checkRevision("atRevision", options?.atRevision, 0)
 
 export const keysOf = (keys: ReadonlyArray<string>): Checked<ReadonlyArray<Key>> => {
-  if (!Array.isArray(keys) || keys.length === 0 || keys.length > maxKeys) {
-    return invalid(`one call reads 1 to ${maxKeys} keys`)
+  if (!Array.isArray(keys) || keys.length === 0 || keys.length > maxWideTxnOperations) {
+    return invalid(`one call reads 1 to ${maxWideTxnOperations} keys`)
   }
   const checked: Array<Key> = []
   for (const key of keys) {

@@ -4,7 +4,7 @@ import { findUnknownName } from "../domain/calls/Capture.ts"
 import { findClaim } from "../domain/calls/JobClaim.ts"
 import { isError } from "../domain/calls/Realms.ts"
 import { countGuardedEntries, findUnchangedRange, type UnchangedGuard } from "../domain/calls/UnchangedRange.ts"
-import { type CommandOf, type Grant, maxTxnOperations } from "../domain/Command.ts"
+import { type CommandOf, type Grant, maxWideTxnOperations } from "../domain/Command.ts"
 import { isBound } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
 import {
@@ -179,9 +179,11 @@ const checkKeyOperation = (
 const checkEach = <A, B>(name: keyof Txn, given: ReadonlyArray<A> | undefined, check: (part: A) => Checked<B>) => {
   if (given === undefined) return []
   if (!Array.isArray(given)) return invalid(`${name} must be an array`)
-  if (given.length > maxTxnOperations) {
+  if (given.length > maxWideTxnOperations) {
     return invalid(
-      `${name} has ${given.length} ${name === "if" ? "guards" : "operations"}, and the limit is ${maxTxnOperations}: ` +
+      `${name} has ${given.length} ${
+        name === "if" ? "guards" : "operations"
+      }, and the limit is ${maxWideTxnOperations}: ` +
         "use fewer, or several txns"
     )
   }

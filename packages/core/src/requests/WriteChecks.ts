@@ -3,7 +3,7 @@ import type { DeleteOptions, DeleteRangeOptions, LeaseOption, SetOptions } from 
 import { InvalidRequest } from "../DistKvError.ts"
 import { captureText } from "../domain/calls/Capture.ts"
 import { isByteArray, toOwnRealm } from "../domain/calls/Realms.ts"
-import { type Command, type KeyRange, maxDeleteRange, maxTxnOperations } from "../domain/Command.ts"
+import { type Command, type KeyRange, maxDeleteRange, maxWideTxnOperations } from "../domain/Command.ts"
 import type { Key } from "../domain/Entry.ts"
 import { attachNames, checkSetAttachment, isAttaching } from "./AttachChecks.ts"
 import {
@@ -80,8 +80,8 @@ export const setManyCommand = (
   if (!Array.isArray(entries) || entries.findIndex((entry) => !Array.isArray(entry) || entry.length !== 2) >= 0) {
     return invalid("entries must be an array of [key, value] pairs")
   }
-  if (entries.length === 0 || entries.length > maxTxnOperations) {
-    return invalid(`one call sets 1 to ${maxTxnOperations} keys, not ${entries.length}`)
+  if (entries.length === 0 || entries.length > maxWideTxnOperations) {
+    return invalid(`one call sets 1 to ${maxWideTxnOperations} keys, not ${entries.length}`)
   }
   const puts: Array<{ readonly key: Key; readonly value: Uint8Array }> = []
   const seen = new Set<string>()

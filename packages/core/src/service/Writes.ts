@@ -11,7 +11,7 @@ import type {
   SetResult
 } from "../DistKv.ts"
 import { Compacted, InvalidRequest, LeaseNotFound, type WriteError } from "../DistKvError.ts"
-import type { Outcome } from "../domain/Command.ts"
+import { maxTxnOperations, type Outcome } from "../domain/Command.ts"
 import type { LeaseId } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
@@ -109,7 +109,9 @@ export const makeWrites = (node: RaftNode, calls: Calls, valueBytes: number): Wr
       checkTimeout(writeOptions.write, options),
       (outcome, record) =>
         outcome._tag === "Done" ? Exit.succeed({ revision: outcome.revision }) : refusedOutcome(outcome, record),
-      placeOf(options)
+      placeOf(options),
+      // A node that is still joining waits for its cluster's level, as it does for a txn.
+      Array.isArray(entries) && entries.length > maxTxnOperations ? "txn" : undefined
     ),
   delete: (key, options) =>
     calls.write(

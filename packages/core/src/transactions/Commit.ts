@@ -2,7 +2,8 @@
 import { Effect } from "effect"
 import { type Compacted, CompareFailed, type InvalidRequest, OutcomeUnknown } from "../DistKvError.ts"
 import { unchangedRangeRefusal } from "../domain/calls/UnchangedRange.ts"
-import { maxTxnOperations } from "../domain/Command.ts"
+import { wideTxnRefusal } from "../domain/calls/WideTxn.ts"
+import { maxWideTxnOperations } from "../domain/Command.ts"
 import { maxTxnEntries } from "../domain/Txn.ts"
 import { invalid } from "../requests/Checks.ts"
 import { type Guards, Op, type Ops, type TxnResult } from "../Txn.ts"
@@ -23,12 +24,12 @@ const exceed = (what: string, limit: number, remedy = "use several transactions"
 export const prepareCommit = Effect.fnUntracedEager(function*(
   { guards: own, reader, reads, writes }: Attempt
 ): Effect.fn.Return<Commit, InvalidRequest> {
-  if (writes.size > maxTxnOperations) return yield* exceed(`writes ${writes.size} keys`, maxTxnOperations)
+  if (writes.size > maxWideTxnOperations) return yield* exceed(`writes ${writes.size} keys`, maxWideTxnOperations)
   if (reads.hasTooManyEntries) return yield* exceed("lists too many entries for one that writes", maxTxnEntries)
   const guards = [...own, ...reads.toGuards(reader.revision ?? 0)]
-  if (guards.length > maxTxnOperations) {
+  if (guards.length > maxWideTxnOperations) {
     const what = `needs ${guards.length} guards for the keys and ranges that it has read`
-    return yield* exceed(what, maxTxnOperations, "read neighbouring keys with list, or use several transactions")
+    return yield* exceed(what, maxWideTxnOperations, "read neighbouring keys with list, or use several transactions")
   }
   const ops: Array<Op> = []
   for (const [key, write] of writes) ops.push(yield* toOp(key, write))
@@ -38,9 +39,13 @@ export const prepareCommit = Effect.fnUntracedEager(function*(
 /** How a node of 0.6.0 or earlier refuses the guard of a range, over frames and over HTTP. */
 const unknownGuard = /unknown option "unchanged"|^not a transaction: .* at \["if"\]/
 
+/** How a node of 0.7.0 or earlier refuses a wide txn. */
+const olderLimit = /(guards|operations), and the limit is 128:|more than 8192 (JSON )?values/
+
 const explain = (error: TransactionError | Compacted): TransactionError => {
   // A commit reads no history, so only its answer can be lost with that.
   if (error._tag === "Compacted") return new OutcomeUnknown({ message: error.message })
+  if (error._tag === "InvalidRequest" && olderLimit.test(error.message)) return invalid(wideTxnRefusal)
   return error._tag === "InvalidRequest" && unknownGuard.test(error.message) ? invalid(unchangedRangeRefusal) : error
 }
 

@@ -2,7 +2,7 @@
 import { Effect, Iterable, Semaphore } from "effect"
 import type { AtRevision, CallOptions, DistKv, ListOptions, ListResult, ReadInfo } from "../DistKv.ts"
 import type { Compacted, ReadError } from "../DistKvError.ts"
-import { maxTxnOperations } from "../domain/Command.ts"
+import { maxTxnOperations, maxWideTxnOperations } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { Deadline } from "./Deadline.ts"
@@ -19,6 +19,7 @@ export class RevisionReader {
   private readonly found: ReadSet["entries"]
   /** The keys for the next `getMany`. */
   private readonly wanted = new Set<string>()
+  private batchSize: number = maxWideTxnOperations
   private readonly oneAtATime = Semaphore.makeUnsafe(1)
 
   constructor(kv: Store, deadline: Deadline, reads: ReadSet) {
@@ -33,23 +34,29 @@ export class RevisionReader {
     const known = found.get(key)
     if (known !== undefined) return Effect.succeed(known)
     wanted.add(key)
-    const readWanted = Effect.suspend(() => {
-      wanted.delete(key)
-      if (found.has(key)) return Effect.void
-      const others = Array.from(Iterable.take(wanted, maxTxnOperations - 1))
-      for (const other of others) wanted.delete(other)
-      // Together, the values may be too large, or the caller may lack the right to one of the others.
-      return Effect.catch(
-        this.fetch([key, ...others]),
-        (error) => error._tag === "InvalidRequest" && others.length > 0 ? this.fetch([key]) : Effect.fail(error)
-      )
-    })
+    const readWanted = Effect.suspend(() => found.has(key) ? Effect.void : this.fetchWithOthers(key))
     return Effect.map(this.oneAtATime.withPermit(readWanted), () => found.get(key) ?? null)
   }
 
   list(options: ListOptions): Effect.Effect<ListResult, ReadError | Compacted> {
     const page = Effect.suspend(() => this.read((at) => this.kv.list({ ...options, ...at })))
     return this.revision === undefined ? this.oneAtATime.withPermit(page) : page
+  }
+
+  private fetchWithOthers(key: string): Effect.Effect<void, ReadError | Compacted> {
+    const { wanted } = this
+    wanted.delete(key)
+    const others = Array.from(Iterable.take(wanted, this.batchSize - 1))
+    for (const other of others) wanted.delete(other)
+    return Effect.catch(this.fetch([key, ...others]), (error) => {
+      if (error._tag !== "InvalidRequest" || others.length === 0) return Effect.fail(error)
+      // Together, the values may be too large, or the caller may lack the right to one of the others.
+      if (others.length < maxTxnOperations) return this.fetch([key])
+      // A server up to 0.7.0 also reads fewer keys at once.
+      this.batchSize = maxTxnOperations
+      for (const other of others) wanted.add(other)
+      return this.fetchWithOthers(key)
+    })
   }
 
   private fetch(keys: ReadonlyArray<string>): Effect.Effect<void, ReadError | Compacted> {

@@ -156,10 +156,10 @@ describe("the codec of commands", () => {
       { _tag: "DeleteRange", range: { _tag: "Between", from: "a".repeat(1026), to: null } },
       { _tag: "DeleteRange", range: { _tag: "Between", from: null, to: "\udc00" } },
       { _tag: "DeleteRange", range: { _tag: "All" }, limit: 0 },
-      txn([], Array.from({ length: 129 }, () => ({ _tag: "Get", key: "a" as Key, at: null }))),
+      txn([], Array.from({ length: 1001 }, () => ({ _tag: "Get", key: "a" as Key, at: null }))),
       txn([{ _tag: "Empty", range: { _tag: "Prefix", prefix: "" as Key } }], []),
       { _tag: "DeleteRange", range: { _tag: "All" }, limit: 10_001 },
-      { _tag: "Txn", puts: Array.from({ length: 129 }, (_, i) => ({ key: `${i}` as Key, value: new Uint8Array(0) })) },
+      { _tag: "Txn", puts: Array.from({ length: 1001 }, (_, i) => ({ key: `${i}` as Key, value: new Uint8Array(0) })) },
       {
         _tag: "Txn",
         puts: [{ key: "a" as Key, value: new Uint8Array(0) }, { key: "a" as Key, value: new Uint8Array(1) }]
@@ -194,9 +194,9 @@ describe("the codec of commands", () => {
     const u16 = (value: number): [number, number] => [value & 255, value >> 8]
     const puts = (count: number, name: (i: number) => string) =>
       Array.from({ length: count }, (_, i) => ({ key: name(i) as Key, value: new Uint8Array(0) }))
-    const full = encodeCommand({ _tag: "Txn", puts: puts(128, (i) => `${i}`) })
+    const full = encodeCommand({ _tag: "Txn", puts: puts(1000, (i) => `${i}`) })
     const overfull = new Uint8Array([...full, 1, 0, 0, 0, 0, 0, 0, 0, 0x78])
-    overfull.set(u16(129), 50)
+    overfull.set(u16(1001), 50)
     const spaced = encodeCommand({ _tag: "Configure", membership: { members: [], tombstones: [], outgoing: null } })
     const bad: Readonly<Record<string, Uint8Array>> = {
       "a delete guarded by revision 0": patched(
@@ -215,7 +215,7 @@ describe("the codec of commands", () => {
         [52, ...u16(0)]
       ),
       "a key twice": patched({ _tag: "Txn", puts: puts(2, (i) => `${i}`) }, [54 + 9 + 8, 0x30]),
-      "129 operations": overfull,
+      "1001 operations": overfull,
       "a limit of 0": patched({ _tag: "DeleteRange", range: { _tag: "All" }, limit: 1 }, [50, ...u16(0)]),
       "a limit of 10,001": patched({ _tag: "DeleteRange", range: { _tag: "All" }, limit: 1 }, [50, ...u16(10_001)]),
       "a guard of another kind": patched(txn([{ _tag: "Empty", range: { _tag: "All" } }], []), [52, 6]),

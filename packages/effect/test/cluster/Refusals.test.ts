@@ -56,7 +56,10 @@ const cases = {
     /is too large to store/
   ],
   "a transaction's result": [inTransaction(Effect.as(write(["a"]), large)), /transaction cannot be stored.*1048576/],
-  "a transaction's operations": [inTransaction(Effect.as(write(Arr.makeBy(128, String)), "")), /cannot be stored.*128/],
+  "a transaction's operations": [
+    inTransaction(Effect.as(write(Arr.makeBy(1000, String)), "")),
+    /cannot be stored.*1000/
+  ],
   "a key that is set twice": [inTransaction(Effect.as(write(["a", "a"]), "")), /cannot be stored.*twice/]
 } as const
 

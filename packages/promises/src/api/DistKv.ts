@@ -46,7 +46,7 @@ export interface DistKv extends AsyncDisposable {
    * ```
    */
   readonly get: (key: string, options?: Keys.ReadOptions) => Promise<Keys.ReadEntry | null>
-  /** Reads up to 128 keys at one revision. */
+  /** Reads up to 1,000 keys at one revision. */
   readonly getMany: (keys: ReadonlyArray<string>, options?: Keys.ReadOptions) => Promise<Keys.ManyResult>
   /**
    * Sets a key. When it resolves, a majority of the voters has the value on disk.
@@ -58,7 +58,7 @@ export interface DistKv extends AsyncDisposable {
    * ```
    */
   readonly set: (key: string, value: Keys.Value, options?: Keys.SetOptions) => Promise<Keys.SetResult>
-  /** Sets up to 128 different keys atomically. */
+  /** Sets up to 1,000 different keys atomically. */
   readonly setMany: (
     entries: ReadonlyArray<readonly [key: string, value: Keys.Value]>,
     options?: Keys.WriteOptions

@@ -32,7 +32,7 @@ export const sizeSteps: Steps = {
   },
 
   "numbers of keys": async ({ Op, draw, kv, own, see }) => {
-    for (const keys of [makeKeys(own, 128), makeKeys(own, 129)]) {
+    for (const keys of [makeKeys(own, 128), makeKeys(own, 129), makeKeys(own, 1001)]) {
       await see(kv.setMany(keys.map((key) => [key, draw.value(4)]), draw.options()))
       await see(kv.getMany(keys, draw.options()))
       await see(kv.txn({ then: keys.map((key) => Op.delete(key)) }, draw.options()))

@@ -1,7 +1,7 @@
 /** Sizes, cancellation and rights of `kv.transaction`, in every kind of store. */
 import { Array as Arr } from "effect"
 import { assert, it } from "vitest"
-import { connect, type DistKv, type Guard, type Transaction } from "../../src/index.ts"
+import { connect, type DistKv, Guard, Op, type Transaction } from "../../src/index.ts"
 import { forEachKind } from "../Kinds.ts"
 import { makeDirectory, openForTest, rejection } from "../Stores.ts"
 
@@ -41,17 +41,35 @@ forEachKind((store) => {
     assert.strictEqual(await run((tx) => countPages(tx, "r/", 10_000)), 10_001)
   }, 300_000)
 
-  it("reads and writes 128 keys, and names that limit", async () => {
+  it("reads and writes 1,000 keys, and names that limit", async () => {
     const touch = (reads: number, writes: number) => async (tx: Transaction): Promise<void> => {
       await Promise.all(listKeys("m/", reads).map(tx.get))
-      for (const key of listKeys("m/", 200).slice(0, writes)) tx.set(key, "v")
+      for (const key of listKeys("m/", 1001).slice(0, writes)) tx.set(key, "v")
     }
-    await expectLimit(128, touch(129, 1))
-    await expectLimit(128, touch(1, 129))
-    await run(touch(1000, 0))
+    await expectLimit(1000, touch(1001, 1))
+    await expectLimit(1000, touch(1, 1001))
+    await run(touch(2500, 0))
     assert.isEmpty((await store().list({ prefix: "m/" })).entries)
-    await run(touch(128, 128))
-    assert.lengthOf((await store().list({ prefix: "m/" })).entries, 128)
+    const { revision } = await store().set("before", "")
+    await run(touch(1000, 1000))
+    assert.lengthOf((await store().list({ prefix: "m/" })).entries, 1000)
+    for await (const message of store().watch({ prefix: "m/" }, { sinceRevision: revision })) {
+      if (message.type === "Changes") return assert.lengthOf(message.events, 1000)
+    }
+    assert.fail("the watch has ended")
+  })
+
+  it("takes 1,000 of the longest keys, and of the operations with the most fields", async () => {
+    const [kv, keys] = [store(), listKeys("w".repeat(1018), 1000)]
+    const { revision } = await kv.setMany(keys.map((key) => [key, "v"]), patiently)
+    const { entries } = await kv.getMany(keys, patiently)
+    assert.deepStrictEqual(entries.map((entry) => entry?.modRevision), keys.map(() => revision))
+    const options = { from: "x", to: "y", after: "xx", limit: 1, reverse: true, keysOnly: true, count: true }
+    const lists = keys.map(() => Op.list({ ...options, atRevision: revision }))
+    const txn = { if: keys.map(() => Guard.modRevision("x", "=", 0)), then: lists, else: lists }
+    assert.lengthOf((await kv.txn(txn, patiently)).responses, 1000)
+    await rejection("InvalidRequest", kv.getMany([...keys, "x"]))
+    await rejection("InvalidRequest", kv.setMany([...keys, "x"].map((key) => [key, "v"])))
   })
 
   it("pages through large values and long keys, and refuses what is too large", async () => {

@@ -66,6 +66,6 @@ it("the schema runs a few times for 2,000 elements, and only twice if no field i
     runs = 0
     await values.update("k", (all) => all.toReversed())
     assert.isAtMost(runs, most)
-    assert.deepNestedInclude((await kv.get("v/k"))?.json(), { "[0]": { a: 1999, n: 7, ...extra } })
+    assert.deepStrictEqual(JSON.parse((await kv.get("v/k"))!.text())[0], { a: 1999, n: 7, ...extra })
   }
 })

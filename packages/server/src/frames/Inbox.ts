@@ -27,7 +27,7 @@ const otherCallWeight = 16
 const stepsMs = 2
 /** Room for the key and the options of a set. */
 const setHeadBytes = 4096
-/** Calls without values may have this part of `maxCallBytes`: room for the most keys or leases of one call. */
+/** Calls without values or a list of keys may have this part of `maxCallBytes`: room for the most leases of one call. */
 const shareWithoutValues = 1 / 16
 
 export interface InboxOwner {
@@ -187,7 +187,9 @@ export class Inbox {
     const { calls, limits: { maxCallBytes, maxValueBytes }, ticket } = this.#parts
     const name = requestNames[nameCode]
     const isSet = name === "set"
-    const most = name === "txn" || name === "setMany" ? maxCallBytes : maxCallBytes * shareWithoutValues
+    const most = name === "txn" || name === "setMany" || name === "getMany"
+      ? maxCallBytes
+      : maxCallBytes * shareWithoutValues
     const message = isSet
       ? `the value is larger than the limit of ${maxValueBytes} bytes`
       : `the call has ${size} bytes, and the limit is ${most}; send fewer or smaller values`

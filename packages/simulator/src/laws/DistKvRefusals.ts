@@ -48,7 +48,7 @@ const outsideLimits = areInvalid((kv) => ({
   "a prefix and a bound": kv.list({ prefix: "a", from: "b" }),
   "a negative revision of the past": kv.get("a", { atRevision: -1 }),
   "no keys": kv.getMany([]),
-  "129 keys": kv.getMany(Array.from({ length: 129 }, (_, i) => `k${i}`)),
+  "1001 keys": kv.getMany(Array.from({ length: 1001 }, (_, i) => `k${i}`)),
   "an empty key of several": kv.getMany(["a", ""]),
   "a compaction of a negative revision": kv.compact(-1),
   "entries of a prefix and a bound": Stream.runDrain(kv.entries({ prefix: "a", to: "b" })),

@@ -10,13 +10,13 @@ const few = (count: number): Ops => Array.from({ length: count }, (_, i) => Op.s
 
 const limitLaws: ReadonlyArray<DistKvLaw> = [
   law(
-    "a txn has at most 128 guards and operations in a branch, and changes each key once",
+    "a txn has at most 1,000 guards and operations in a branch, and changes each key once",
     (kv, start) =>
       Effect.gen(function*() {
-        const guards = Array.from({ length: 129 }, () => Guard.absent("no"))
+        const guards = Array.from({ length: 1001 }, () => Guard.absent("no"))
         const range = (from: string, to: string): TxnRange => ({ from, to })
         const refused: Readonly<Record<string, Ops>> = {
-          "129 operations": few(129),
+          "1001 operations": few(1001),
           "a key set twice": [Op.set("d", "1"), Op.set("d", "2")],
           "a key set and deleted": [Op.set("d", "1"), Op.delete("d")],
           "a key deleted and set": [Op.delete("d"), Op.set("d", "1")],
@@ -36,10 +36,10 @@ const limitLaws: ReadonlyArray<DistKvLaw> = [
           const other = kv.txn({ if: [Guard.absent("no")], else: branch })
           yield* expectEqual(`${name}, in a branch not taken`, (yield* Effect.flip(other))._tag, "InvalidRequest")
         }
-        yield* expectEqual("129 guards", (yield* Effect.flip(kv.txn({ if: guards })))._tag, "InvalidRequest")
+        yield* expectEqual("1001 guards", (yield* Effect.flip(kv.txn({ if: guards })))._tag, "InvalidRequest")
         yield* expectEqual("the store", (yield* kv.list()).revision, start)
-        const most = yield* kv.txn({ if: guards.slice(1), then: few(128), else: few(128) })
-        yield* expectEqual("128 of each", [most.revision, most.responses.length], [start + 1, 128])
+        const most = yield* kv.txn({ if: guards.slice(1), then: few(1000), else: few(1000) })
+        yield* expectEqual("1,000 of each", [most.revision, most.responses.length], [start + 1, 1000])
         const apart = yield* kv.txn({ then: [Op.deleteRange(range("k1", "k2")), Op.set("k2", "1"), Op.delete("k0")] })
         yield* expectEqual("a key beside a range", apart.responses[1], { created: false })
       })

@@ -1,5 +1,5 @@
 /**
- * The levels of the simulated nodes' programs (`domain/Features.ts`). Level 1 acts like 0.5.0, and 2 like 0.6.0.
+ * The levels of the simulated nodes' programs (`domain/Features.ts`). Level 1 acts like 0.5.0, and so on.
  *
  * ```ts
  * const cluster = SimCluster.make({ nodes: 3, ...atLevel(1) })

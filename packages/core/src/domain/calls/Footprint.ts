@@ -1,6 +1,7 @@
 /** The keys that decide which writes must keep their order. */
-import type { Command, KeyRange } from "../Command.ts"
-import { type KeyInterval, keysWith } from "../KeyInterval.ts"
+import type { Command } from "../Command.ts"
+import type { KeyInterval } from "../KeyInterval.ts"
+import { rangeToInterval } from "../KeyRange.ts"
 import type { TxnOperation } from "../Txn.ts"
 import type { NestedGuard } from "./NestedTxn.ts"
 import type { UnchangedGuard } from "./UnchangedRange.ts"
@@ -15,11 +16,6 @@ export interface Footprint {
 
 const none: ReadonlyArray<never> = []
 
-const toInterval = (range: KeyRange): KeyInterval =>
-  range._tag === "Between"
-    ? { from: range.from ?? "", to: range.to }
-    : keysWith(range._tag === "All" ? "" : range.prefix)
-
 /** Lists are left out: each contender for a lock lists its queue, and they need not wait for each other. */
 const findTxnFootprint = (
   guards: ReadonlyArray<NestedGuard | UnchangedGuard>,
@@ -29,13 +25,13 @@ const findTxnFootprint = (
   const read: Array<string> = []
   const ranges: Array<KeyInterval> = []
   for (const operation of operations) {
-    if (operation._tag === "DeleteRange") ranges.push(toInterval(operation.range))
+    if (operation._tag === "DeleteRange") ranges.push(rangeToInterval(operation.range))
     else if (operation._tag === "Get") read.push(operation.key)
     else if (operation._tag !== "List") changed.push(operation.key)
   }
   if (changed.length === 0 && ranges.length === 0) return undefined
   for (const guard of guards) {
-    if ("range" in guard) ranges.push(toInterval(guard.range))
+    if ("range" in guard) ranges.push(rangeToInterval(guard.range))
     else read.push(guard.key)
   }
   return { changed, read, ranges }
@@ -50,7 +46,7 @@ export const findFootprint = (command: Command): Footprint | undefined => {
     case "Txn":
       return { changed: command.puts.map(({ key }) => key), read: none, ranges: none }
     case "DeleteRange":
-      return { changed: none, read: none, ranges: [toInterval(command.range)] }
+      return { changed: none, read: none, ranges: [rangeToInterval(command.range)] }
     case "GuardedTxn":
       return findTxnFootprint(command.guards, [...command.whenHeld, ...command.otherwise])
     case "NestedTxn":

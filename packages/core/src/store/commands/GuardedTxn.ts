@@ -3,13 +3,14 @@
  * revision. `store/commands/TxnRun.ts` executes it.
  *
  * Payload: numbers of guards u8, of operations of the first branch u8, of the second u8, flags u8 (1 sets a key with a
- * time to live, 2 grants a lease, 4 increments, 8 claims jobs), the grant as in `GrantLease.ts`, the claim as in
- * `jobs/ClaimPart.ts`, then all guards and operations as in `TxnParts.ts`. The sizes of its reads of the past may
- * follow (`PastReadSizes.ts`).
+ * time to live, 2 grants a lease, 4 increments, 8 claims jobs, 16 is wide), the grant as in `GrantLease.ts`, the claim
+ * as in `jobs/ClaimPart.ts`, if it is wide the high bytes of the three numbers, then all guards and operations as in
+ * `TxnParts.ts`. The sizes of its reads of the past may follow (`PastReadSizes.ts`).
  */
 import type { JobClaim } from "../../domain/calls/JobClaim.ts"
 import { countGuardedEntries, unchangedRangeLevel, unchangedRangeRefusal } from "../../domain/calls/UnchangedRange.ts"
-import { commandKind, type CommandOf, maxTxnOperations } from "../../domain/Command.ts"
+import { wideTxnLevel, wideTxnRefusal } from "../../domain/calls/WideTxn.ts"
+import { commandKind, type CommandOf, maxTxnOperations, maxWideTxnOperations } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import {
@@ -40,10 +41,16 @@ const timed = 1
 const granting = 2
 const counting = 4
 const claiming = 8
+const wide = 16
 
-const flagsOf = ({ claim, grant, otherwise, whenHeld }: GuardedTxn): number =>
+const isWide = ({ guards, otherwise, whenHeld }: GuardedTxn): boolean =>
+  Math.max(guards.length, whenHeld.length, otherwise.length) > maxTxnOperations
+
+const contentFlagsOf = ({ claim, grant, otherwise, whenHeld }: GuardedTxn): number =>
   (whenHeld.some(isTimedSet) || otherwise.some(isTimedSet) ? timed : 0) | (grant === undefined ? 0 : granting) |
   (whenHeld.some(isIncrement) || otherwise.some(isIncrement) ? counting : 0) | (claim === undefined ? 0 : claiming)
+
+const flagsOf = (command: GuardedTxn): number => contentFlagsOf(command) | (isWide(command) ? wide : 0)
 
 export const isGranting = (record: Uint8Array): boolean => (record[flagsAt]! & granting) !== 0
 
@@ -71,30 +78,40 @@ export const guardedTxn: Definition<GuardedTxn> = {
   encode: (command) => {
     const { claim, grant, guards, otherwise, pastReads, whenHeld } = command
     const counts = [guards.length, whenHeld.length, otherwise.length]
-    if (Math.max(...counts) > maxTxnOperations) {
-      throw new RangeError(`more than ${maxTxnOperations} guards or operations`)
+    if (Math.max(...counts) > maxWideTxnOperations) {
+      throw new RangeError(`more than ${maxWideTxnOperations} guards or operations`)
     }
     const parts = [...guards.map(partOfAnyGuard), ...whenHeld.map(partOfOperation), ...otherwise.map(partOfOperation)]
-    if (claim !== undefined) parts.unshift(partOfClaim(claim))
-    const otherBytes = countsBytes + (grant === undefined ? 0 : grantBytes(grant)) + addedBytes(command)
+    const claimPart = claim === undefined ? null : partOfClaim(claim)
+    const otherBytes = countsBytes + (grant === undefined ? 0 : grantBytes(grant)) + addedBytes(command) +
+      (claimPart === null ? 0 : partBytes(claimPart)) + (isWide(command) ? counts.length : 0)
     const record = newRecord(parts.reduce((sum, part) => sum + partBytes(part), otherBytes))
     record.set(counts, recordHeaderBytes)
     record[flagsAt] = flagsOf(command)
     let at = recordHeaderBytes + countsBytes
     if (grant !== undefined) at = putGrant(record, at, grant)
+    if (claimPart !== null) at = putPart(record, at, claimPart)
+    if (isWide(command)) { for (const count of counts) record[at++] = count >> 8 }
     for (const part of parts) at = putPart(record, at, part)
     if (pastReads !== undefined) putSizes(record, at, pastReads)
     return record
   },
 
   read: (reader) => {
-    const guardCount = reader.u8()
-    const heldCount = reader.u8()
-    const otherCount = reader.u8()
-    const flags = reader.flags(timed | granting | counting | claiming)
-    if (Math.max(guardCount, heldCount, otherCount) > maxTxnOperations) reader.reject("too many guards or operations")
+    let guardCount = reader.u8()
+    let heldCount = reader.u8()
+    let otherCount = reader.u8()
+    const flags = reader.flags(timed | granting | counting | claiming | wide)
     const grant = (flags & granting) === 0 ? undefined : readGrant(reader)
     const claim = (flags & claiming) === 0 ? undefined : readClaim(reader)
+    if ((flags & wide) !== 0) {
+      guardCount += reader.u8() << 8
+      heldCount += reader.u8() << 8
+      otherCount += reader.u8() << 8
+    }
+    if (Math.max(guardCount, heldCount, otherCount) > maxWideTxnOperations) {
+      reader.reject("too many guards or operations")
+    }
     const command: { -readonly [Name in keyof GuardedTxn]: GuardedTxn[Name] } = {
       _tag: "GuardedTxn",
       guards: readAll(reader, guardCount, readAnyGuard),
@@ -144,8 +161,12 @@ export const guardedTxn: Definition<GuardedTxn> = {
       : whenHeld.some(isAttachingSet) || otherwise.some(isAttachingSet)
       ? "leases"
       : null,
-  flawAtLevel: ({ guards }, level) =>
-    level < unchangedRangeLevel && guards.some(({ _tag }) => _tag === "Unchanged") ? unchangedRangeRefusal : null,
+  flawAtLevel: (command, level) =>
+    level < wideTxnLevel && isWide(command) ?
+      wideTxnRefusal :
+      level < unchangedRangeLevel && command.guards.some(({ _tag }) => _tag === "Unchanged")
+      ? unchangedRangeRefusal
+      : null,
   mayChange: ({ claim, otherwise, whenHeld }, isOne) =>
     claim !== undefined || whenHeld.some(changes(isOne)) || otherwise.some(changes(isOne)),
   needsClock: (record) => (record[flagsAt]! & (timed | counting)) !== 0,

@@ -2,10 +2,11 @@
  * Sets several keys at one revision, no key twice.
  *
  * Payload: number of guards u16 (0), of puts u16, of operations of the else branch u16 (0); then for each put: key
- * length u16, kind of operation u16 (0), value length u32, key, value.
+ * length u16, kind of operation u16 (0), value length u32, key, value. Versions up to 0.7.0 refuse more than 128 puts.
  */
 import { getU16, putBytes, putText, putU16, putU32 } from "../../domain/Bytes.ts"
-import { type CommandOf, maxTxnOperations } from "../../domain/Command.ts"
+import { wideTxnLevel, wideTxnRefusal } from "../../domain/calls/WideTxn.ts"
+import { type CommandOf, maxTxnOperations, maxWideTxnOperations } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
@@ -20,8 +21,8 @@ export const txn: Definition<CommandOf<"Txn">> = {
 
   encode: ({ puts }) => {
     const lengths = puts.map((put) => keyBytes(put.key))
-    if (puts.length > maxTxnOperations || new Set(puts.map((put) => put.key)).size !== puts.length) {
-      throw new RangeError(`not at most ${maxTxnOperations} different keys`)
+    if (puts.length > maxWideTxnOperations || new Set(puts.map((put) => put.key)).size !== puts.length) {
+      throw new RangeError(`not at most ${maxWideTxnOperations} different keys`)
     }
     let size = 6
     puts.forEach((put, i) => size += 8 + (lengths[i] ?? 0) + put.value.length)
@@ -43,7 +44,7 @@ export const txn: Definition<CommandOf<"Txn">> = {
   read: (reader) => {
     if (reader.u16() !== 0) reader.reject("guards are not known to this version")
     const count = reader.u16()
-    if (count > maxTxnOperations) reader.reject("too many operations")
+    if (count > maxWideTxnOperations) reader.reject("too many operations")
     if (reader.u16() !== 0) reader.reject("an else branch is not known to this version")
     const puts: Array<{ readonly key: Key; readonly value: Uint8Array }> = []
     const keys = new Set<Key>()
@@ -73,5 +74,6 @@ export const txn: Definition<CommandOf<"Txn">> = {
   },
 
   isForwardable: ({ puts }, maxValueBytes) => puts.every((put) => put.value.length <= maxValueBytes),
+  flawAtLevel: ({ puts }, level) => level < wideTxnLevel && puts.length > maxTxnOperations ? wideTxnRefusal : null,
   mayChange: ({ puts }, isOne) => puts.some(({ key }) => isOne(key))
 }

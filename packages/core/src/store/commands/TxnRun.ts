@@ -10,7 +10,7 @@
  */
 import { utf8Length } from "../../domain/Bytes.ts"
 import type { JobClaim } from "../../domain/calls/JobClaim.ts"
-import { type CommandOf, maxTxnOperations, type Outcome } from "../../domain/Command.ts"
+import { type CommandOf, maxWideTxnOperations, type Outcome } from "../../domain/Command.ts"
 import { addToCount, decodeCount, encodeCount } from "../../domain/counters/Count.ts"
 import type { Entry, Key } from "../../domain/Entry.ts"
 import type { Revision } from "../../domain/Position.ts"
@@ -133,7 +133,7 @@ export class TxnRun {
     const branch = !succeeded ? otherwise : claim === undefined ? whenHeld : [...whenHeld, claim]
     for (let index = 0; index < branch.length; index++) {
       const operation = branch[index]!
-      const place = Math.min(index, maxTxnOperations - 1)
+      const place = Math.min(index, maxWideTxnOperations - 1)
       const at = "at" in operation ? operation.at : null
       const refusal = at === null ? null : this.refusalAt(at)
       if (refusal !== null) return refusal

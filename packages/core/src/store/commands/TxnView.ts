@@ -5,13 +5,13 @@
  *
  * Invariant: each key is changed at most once. So a range that was deleted stays empty, and later operations skip it.
  */
+import { countBefore, SortedKeys } from "../../domain/calls/SortedKeys.ts"
 import { compareKeys, type Entry, type Key, withoutValue } from "../../domain/Entry.ts"
-import { intersect, isWithin, type KeyInterval } from "../../domain/KeyInterval.ts"
+import { intersect, type KeyInterval } from "../../domain/KeyInterval.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import type { Revision } from "../../domain/Position.ts"
 import { isAttachingSet, type SetFlaw, type TxnOperationOf } from "../../domain/Txn.ts"
 import type { Scan, StoredMetadata } from "../../ports/StateStore.ts"
-import { sideOf } from "../keys/KeyOrder.ts"
 import { toInterval } from "../keys/PageBounds.ts"
 import { RangeAt, type RangeSource } from "../keys/RangeAt.ts"
 import { RangeCount } from "../keys/RangeCount.ts"
@@ -32,11 +32,11 @@ export class TxnView {
   readonly changes = new Map<Key, KeyChange>()
   /** The lease that the txn grants together with its changes. */
   granted: LeaseId | null = null
-  private readonly sets: Array<Entry> = []
-  /** The keys that were changed one by one. All other changes are within cleared ranges. */
-  private readonly singleKeys: Array<Key> = []
+  private readonly sets = new SortedKeys<Key>()
+  /** The stored keys that were changed one by one. All other changes are within cleared ranges. */
+  private readonly singleKeys = new SortedKeys<Key>()
   /** The keys that no range delete has covered, in order. */
-  private uncleared: ReadonlyArray<KeyInterval> = [allKeys]
+  private readonly uncleared: Array<KeyInterval> = [allKeys]
   /** How many keys more or less each lease holds after the changes so far. */
   private readonly held = new Map<LeaseId, number>()
   private readonly source: RangeSource
@@ -84,8 +84,8 @@ export class TxnView {
 
   set(key: Key, value: Uint8Array, before: StoredMetadata | null, attachment: Attachment): void {
     const entry = entryAfter((this.at + 1) as Revision, key, value, attachment, before)
-    this.sets.push(entry)
-    this.singleKeys.push(key)
+    this.sets.add(key)
+    if (before !== null) this.singleKeys.add(key)
     this.changes.set(entry.key, { entry, before, attachment })
     if (before !== null) this.hold(before.leaseId, -1)
     this.hold(attachment.leaseId, 1)
@@ -96,7 +96,7 @@ export class TxnView {
   }
 
   delete(entries: ReadonlyArray<StoredMetadata>): void {
-    if (entries.length === 1) this.singleKeys.push(entries[0]!.key)
+    if (entries.length === 1) this.singleKeys.add(entries[0]!.key)
     for (const before of entries) {
       this.changes.set(before.key, { entry: null, before, attachment: null })
       this.hold(before.leaseId, -1)
@@ -108,25 +108,29 @@ export class TxnView {
     const gap = toInterval(scan)
     if (gap === null) return
     const sides = [{ from: "", to: gap.from }, ...(gap.to === null ? [] : [{ from: gap.to, to: null }])]
-    this.uncleared = this.uncleared.flatMap((part) => sides.flatMap((side) => intersect(part, side) ?? []))
+    const [first, end] = this.findUncleared(gap)
+    const left = this.uncleared.slice(first, end).flatMap((part) =>
+      sides.flatMap((side) => intersect(part, side) ?? [])
+    )
+    this.uncleared.splice(first, end - first, ...left)
   }
 
   /** Gives the entries of a range after the operations so far to `each`, until that returns false. */
   *entries(scan: Scan, each: (entry: Entry) => boolean): Generator<void, void> {
     const direction = scan.reverse ? -1 : 1
-    const own: Array<Entry> = []
-    for (const entry of this.sets) {
-      if (sideOf(scan, entry.key) === 0) own.push(scan.keysOnly ? withoutValue(entry) : entry)
+    const own = scan.reverse ? this.setsIn(scan).toReversed() : this.setsIn(scan)
+    const giveOwn = (key: Key): boolean => {
+      const entry = this.changes.get(key)!.entry!
+      return each(scan.keysOnly ? withoutValue(entry) : entry)
     }
-    if (own.length > 1) own.sort((a, b) => compareKeys(a.key, b.key) * direction)
     let next = 0
     let isOver = false
     /** Gives the txn's own entries before `key`, and then `entry`, unless the txn has replaced it. */
     const give = (entry: Entry): boolean => {
       for (; !isOver && next < own.length; next++) {
-        const order = compareKeys(own[next]!.key, entry.key) * direction
+        const order = compareKeys(own[next]!, entry.key) * direction
         if (order > 0) break
-        isOver = !each(own[next]!)
+        isOver = !giveOwn(own[next]!)
         if (order === 0) {
           next++
           return !isOver
@@ -139,7 +143,7 @@ export class TxnView {
       yield* this.entriesAt(part, this.at, (entry) => this.changes.get(entry.key)?.entry === null || give(entry))
       if (isOver) return
     }
-    for (; !isOver && next < own.length; next++) isOver = !each(own[next]!)
+    for (; !isOver && next < own.length; next++) isOver = !giveOwn(own[next]!)
   }
 
   /** The entries of another revision. */
@@ -151,12 +155,8 @@ export class TxnView {
   /** The number of entries after the operations so far, or at another revision. It may stop anywhere above `limit`. */
   *count(scan: Scan, at: Revision | null, limit: number): Generator<void, number> {
     const parts = (at === null ? this.partsOf(scan) : [scan]).flatMap((part) => toInterval(part) ?? [])
-    let total = 0
-    for (const key of at === null ? this.singleKeys : []) {
-      const { before, entry } = this.changes.get(key)!
-      if (entry !== null && sideOf(scan, key) === 0) total++
-      if (before !== null && parts.some((part) => isWithin(part, key))) total--
-    }
+    let total = at === null ? this.setsIn(scan).length : 0
+    for (const part of at === null ? parts : []) total -= this.singleKeys.within(part).length
     for (const part of parts) {
       const count = new RangeCount(this.source, part, at ?? this.at)
       while (!count.goOn(this.most) && total + count.entries <= limit) yield
@@ -165,13 +165,26 @@ export class TxnView {
     return total
   }
 
+  private setsIn(scan: Scan): ReadonlyArray<Key> {
+    const interval = toInterval(scan)
+    return interval === null ? [] : this.sets.within(interval)
+  }
+
+  /** The indexes of the uncleared parts that overlap an interval. */
+  private findUncleared({ from, to }: KeyInterval): readonly [first: number, end: number] {
+    return [
+      countBefore(this.uncleared, (part) => part.to !== null && compareKeys(part.to, from) <= 0),
+      countBefore(this.uncleared, (part) => to === null || compareKeys(part.from, to) < 0)
+    ]
+  }
+
   /** The parts of a scan that are not cleared, in its order. */
   private partsOf(scan: Scan): ReadonlyArray<Scan> {
     const whole = toInterval(scan)
     if (whole === null) return []
     const { keysOnly, prefix, reverse } = scan
     const parts: Array<Scan> = []
-    for (const uncleared of this.uncleared) {
+    for (const uncleared of this.uncleared.slice(...this.findUncleared(whole))) {
       const part = intersect(uncleared, whole)
       if (part !== null) parts.push({ from: part.from, to: part.to, prefix, reverse, keysOnly })
     }

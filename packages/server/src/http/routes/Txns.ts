@@ -24,5 +24,12 @@ const serve: Serve = (exchange, _target, query) => {
 
 export const txns: Rows<"txns"> = {
   // The body has room for the largest command, with its values in base64.
-  txn: { operation: "txn", rights: "read", idempotent: true, maxBodyBytes: 4 * 1024 * 1024, serve }
+  txn: {
+    operation: "txn",
+    rights: "read",
+    idempotent: true,
+    maxBodyBytes: 4 * 1024 * 1024,
+    maxJsonValues: 32_768,
+    serve
+  }
 }

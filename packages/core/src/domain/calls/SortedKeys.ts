@@ -1,0 +1,37 @@
+/** Finds the keys of a txn that lie in a range, without comparing each key with each range. */
+import { compareKeys } from "../Entry.ts"
+import type { KeyInterval } from "../KeyInterval.ts"
+
+/** The number of leading elements that are `isBefore`, by binary search. */
+export const countBefore = <A>(sorted: ReadonlyArray<A>, isBefore: (element: A) => boolean): number => {
+  let [low, high] = [0, sorted.length]
+  while (low < high) {
+    const middle = (low + high) >> 1
+    if (isBefore(sorted[middle]!)) low = middle + 1
+    else high = middle
+  }
+  return low
+}
+
+export class SortedKeys<K extends string> {
+  private readonly sorted: Array<K> = []
+  /** Most txns have no range, so a key is sorted in only when one is asked for. */
+  private readonly added: Array<K>
+
+  constructor(keys: Array<K> = []) {
+    this.added = keys
+  }
+
+  add(key: K): void {
+    this.added.push(key)
+  }
+
+  within({ from, to }: KeyInterval): Array<K> {
+    for (const key of this.added.splice(0)) this.sorted.splice(this.rank(key), 0, key)
+    return this.sorted.slice(this.rank(from), to === null ? undefined : this.rank(to))
+  }
+
+  private rank(key: string): number {
+    return countBefore(this.sorted, (other) => compareKeys(other, key) < 0)
+  }
+}

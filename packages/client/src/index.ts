@@ -27,6 +27,7 @@ export {
   type TransactionCollection,
   type TransactionError,
   type TransactionListOptions,
+  type TransactionRunner,
   type TransactionSetOptions,
   type UpdateError,
   type UpdateOptions,

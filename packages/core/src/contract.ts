@@ -116,6 +116,16 @@ export { checkKeepAlives } from "./requests/KeepAliveChecks.ts"
 export { checkLeaseList } from "./requests/LeaseListChecks.ts"
 export { escapeLogText } from "./requests/LogText.ts"
 export * as Requests from "./requests/Requests.ts"
+export {
+  type AnyCall,
+  type CallTable,
+  describeCollection,
+  describeQueue,
+  storeCalls,
+  wrapCalls
+} from "./requests/slips/Accesses.ts"
+export { hasOpenRuns, identifyStore, type OuterCalls } from "./requests/slips/OuterCalls.ts"
+export { type CallSite, captureCallSite, warnOfSlip } from "./requests/slips/SlipWarnings.ts"
 export { txnCommand } from "./requests/TxnChecks.ts"
 export { warnOfUnknownOptions, warnSparingly } from "./requests/Warnings.ts"
 export { SettlingScheduler } from "./SettlingScheduler.ts"
@@ -123,8 +133,8 @@ export { Spans, writeTraceparent } from "./Spans.ts"
 export { TimeSkips } from "./TimeSkips.ts"
 export type { Attempt } from "./transactions/Attempt.ts"
 export { AttemptCollection } from "./transactions/AttemptCollection.ts"
-export { runTransaction } from "./transactions/Retrying.ts"
-export { Transaction } from "./transactions/Transaction.ts"
+export { runWithSlipChecks } from "./transactions/Slips.ts"
+export { Transaction, type TransactionRunner } from "./transactions/Transaction.ts"
 export type {
   TransactionCollection,
   TransactionError,

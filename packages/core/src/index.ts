@@ -256,7 +256,7 @@ export type { IncrementOptions } from "./recipes/counters/Sums.ts"
 export { LockHolder } from "./recipes/Holder.ts"
 export { awaitReady, type ReadyOptions } from "./recipes/Ready.ts"
 export { checkSettings } from "./replicas/CheckSettings.ts"
-export { Transaction } from "./transactions/Transaction.ts"
+export { Transaction, type TransactionRunner } from "./transactions/Transaction.ts"
 export type {
   TransactionCollection,
   TransactionError,

@@ -1,6 +1,6 @@
 /** Typed job queues, built on the calls of `DistKv`, so that nodes and remote clients share them. */
-import { capture, DistKv, InvalidRequest } from "@distkv/core/internal/contract"
-import { refuse, schemaCodec, schemaRule } from "@distkv/core/internal/jobs"
+import { capture, describeQueue, DistKv, InvalidRequest } from "@distkv/core/internal/contract"
+import { outsideOfRun, refuse, schemaCodec, schemaRule, withSlipChecks } from "@distkv/core/internal/jobs"
 import { Effect, Schema } from "effect"
 import type { JobQueueCalls, QueueOptions } from "./JobQueueCalls.ts"
 import { checkWorkOptions } from "./Options.ts"
@@ -38,8 +38,10 @@ export const JobQueue: {
       const terms = checkWorkOptions(capture(given))
       return terms instanceof InvalidRequest
         ? Effect.fail(terms)
-        : startInGroups(source.queue.kv, startWorker(source, toHandler(handler), terms))
+        : Effect.suspend(() =>
+          outsideOfRun(() => startInGroups(source.queue.kv, startWorker(source, toHandler(handler), terms)))
+        )
     }
-    return { ...producer.calls, work }
+    return { ...withSlipChecks(source.queue.kv, producer.calls, describeQueue(name)), work }
   })
 }

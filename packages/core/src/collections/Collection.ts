@@ -7,6 +7,8 @@ import { checkOptions, refuse, schemaRule } from "../recipes/Arguments.ts"
 import { type LiveDecoder, openCopy, viewMap, viewValue } from "../recipes/live/Live.ts"
 import { capturing } from "../requests/CapturedCalls.ts"
 import { checkBound, type Checked, checkFlag, invalid } from "../requests/Checks.ts"
+import { describeCollection } from "../requests/slips/Accesses.ts"
+import { withSlipChecks } from "../requests/slips/FiberCalls.ts"
 import { Guard, Op } from "../Txn.ts"
 import { type Codec, schemaCodec, type ValueFormat } from "./Codec.ts"
 import type { CollectionCalls } from "./CollectionCalls.ts"
@@ -138,7 +140,7 @@ export const Collection: {
   /**
    * The keys below `prefix`, with values of a Schema. They are stored as JSON, unless `format` is `text` or `bytes`.
    * The Schema must then encode to a string or a `Uint8Array`. With `keepUnknownFields`, `update` and transactions keep
-   * the stored fields that the Schema lacks. If it is not given, they drop them, and the first one logs a warning.
+   * the stored fields that the Schema lacks. If it is not given, they drop them, with a warning.
    */
   readonly make: <A, RD = never, RE = never, Format extends ValueFormat = "json">(
     prefix: string,
@@ -154,7 +156,10 @@ export const Collection: {
     yield* checkOptions(options, ["format", "keepUnknownFields"])
     if (!Schema.isSchema(schema)) return yield* refuse(`the second argument ${schemaRule}`)
     const codec = schemaCodec<A, RD | RE>(schema, options?.format ?? "json", yield* Effect.context<RD | RE>())
-    const collection = codec instanceof InvalidRequest ? codec : makeCollection(yield* DistKv, prefix, codec, options)
-    return collection instanceof InvalidRequest ? yield* collection : collection
+    const kv = yield* DistKv
+    const collection = codec instanceof InvalidRequest ? codec : makeCollection(kv, prefix, codec, options)
+    return collection instanceof InvalidRequest
+      ? yield* collection
+      : withSlipChecks(kv, collection, describeCollection(prefix))
   })
 }

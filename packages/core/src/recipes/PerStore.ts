@@ -1,5 +1,6 @@
 /** Background parts that the users of one store handle share, such as a lease or a watch. */
 import { Deferred, Effect, Exit, Scope } from "effect"
+import { outsideOfRun } from "../requests/slips/FiberCalls.ts"
 
 interface Shared<Part> {
   readonly scope: Scope.Closeable
@@ -31,7 +32,10 @@ export class PerStore<Key, Part> {
       this.stores.set(store, parts.set(key, shared))
       const open = shared.users++ > 0
         ? Effect.void
-        : Deferred.into(Scope.provide(Effect.withTracerEnabled(make, false), shared.scope), shared.part)
+        : Deferred.into(
+          Scope.provide(Effect.withTracerEnabled(outsideOfRun(() => make), false), shared.scope),
+          shared.part
+        )
       const leave = makeLeave(parts, key, shared)
       return open.pipe(Effect.andThen(Effect.addFinalizer(leave)), Effect.andThen(Deferred.await(shared.part)))
     }))

@@ -5,6 +5,8 @@
 import { Effect } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import { capture, captureBatch, captureValue } from "../domain/calls/Capture.ts"
+import { storeCalls } from "./slips/Accesses.ts"
+import { withSlipChecks } from "./slips/FiberCalls.ts"
 import { deletesUnbounded, isUnbounded, warnOfUnboundedDelete } from "./Warnings.ts"
 
 type Service = DistKv["Service"]
@@ -16,7 +18,8 @@ export const capturing = <F extends (first: never, second: never, third: never) 
 const inner = new WeakMap<Service, Service>()
 
 export const withCapturedArguments = (kv: Service): Service => {
-  const service = wrap(kv)
+  const captured = wrap(kv)
+  const service = withSlipChecks(captured, captured, storeCalls)
   inner.set(service, kv)
   return service
 }

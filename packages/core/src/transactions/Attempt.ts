@@ -7,6 +7,7 @@ import { Effect, Exit } from "effect"
 import type { DeleteOptions, ListResult } from "../DistKv.ts"
 import { type Compacted, CompareFailed, InvalidRequest, type ReadError } from "../DistKvError.ts"
 import { capture } from "../domain/calls/Capture.ts"
+import { SortedKeys } from "../domain/calls/SortedKeys.ts"
 import type { Entry } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
 import { isIncrement } from "../domain/Txn.ts"
@@ -18,7 +19,7 @@ import { owned } from "../requests/Values.ts"
 import { checkValue } from "../requests/WriteChecks.ts"
 import { type DeleteOp, Guard, type SetOp } from "../Txn.ts"
 import type { Deadline } from "./Deadline.ts"
-import { listWithWrites } from "./Listing.ts"
+import { findAsked, listWithWrites } from "./Listing.ts"
 import { ReadSet } from "./ReadSet.ts"
 import { RevisionReader, type Store } from "./RevisionReader.ts"
 import type { TransactionListOptions, TransactionSetOptions } from "./TransactionCalls.ts"
@@ -45,10 +46,11 @@ export class Attempt {
   /** The caller's own guards. */
   readonly guards: Array<Guard> = []
   /** The value that the function last got for each key, unless it has deleted the key since. */
-  readonly shown: Map<string, Uint8Array> = new Map()
+  readonly shown: Map<string, { readonly bytes: Uint8Array; output?: unknown }> = new Map()
   /** The collections that it has written to. */
   readonly collections: Set<{ readonly warnOfDroppedField: () => Effect.Effect<void> }> = new Set()
   isOver = false
+  private readonly written = new SortedKeys<string>()
 
   constructor(kv: Store, deadline: Deadline) {
     this.reader = new RevisionReader(kv, deadline, this.reads)
@@ -66,8 +68,12 @@ export class Attempt {
   list(given: TransactionListOptions | undefined): Effect.Effect<ListResult, ReadError | Compacted> {
     if (this.isOver) return refuse(ended)
     const options = capture(given)
+    const range = findAsked(options)
+    const writes = (range === null ? [] : this.written.within(range)).map((key) =>
+      [key, this.writes.get(key)!] as const
+    )
     return Effect.map(
-      listWithWrites(this.reader, this.reads, [...this.writes], options),
+      listWithWrites(this.reader, this.reads, writes, options),
       (page) => options?.keysOnly === true ? page : { ...page, entries: page.entries.map((entry) => this.show(entry)) }
     )
   }
@@ -126,14 +132,14 @@ export class Attempt {
   }
 
   private show(entry: Entry): Entry {
-    if (!this.reads.hasTooManyEntries) this.shown.set(entry.key, entry.value)
+    if (!this.reads.hasTooManyEntries) this.shown.set(entry.key, { bytes: entry.value })
     return owned(entry)
   }
 
   private put(key: string, value: Encoded, options: TransactionSetOptions = {}, bytes: Uint8Array = noBytes): Noted {
     return ifValid(checkSetAttachment(options, bytes), ({ keepValue = false, ...attached }): Noted => {
       const earlier = this.writes.get(key)
-      if (earlier === "delete" && (keepValue || attached.keepLease === true)) {
+      if (earlier === "delete" && (keepValue || (attached.keepLease === true && !this.reads.isMissing(key)))) {
         return Effect.fail(new CompareFailed({ current: null, revision: this.reader.revision ?? 0 as Revision }))
       }
       const write = combine(earlier === "delete" ? undefined : earlier, { value: keepValue ? null : value, attached })
@@ -147,6 +153,7 @@ export class Attempt {
     return ifValid(checkRevision("ifRevision", ifRevision, write === "delete" ? 1 : 0), (revision) => {
       if (revision !== null) this.guards.push(Guard.modRevision(key, "=", revision))
       if (write === "delete") this.shown.delete(key)
+      if (!this.writes.has(key)) this.written.add(key)
       this.writes.set(key, write)
       return Effect.void
     })

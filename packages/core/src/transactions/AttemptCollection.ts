@@ -33,7 +33,10 @@ export class AttemptCollection<A, In> {
   getEntry(key: string): Read<CollectionEntry<A> | null> {
     return Effect.flatMapEager(
       this.attempt.get(this.keys.toFull(key)),
-      (entry) => entry === null ? Effect.succeed(null) : this.keys.decode(entry)
+      (entry) =>
+        entry === null
+          ? Effect.succeed(null)
+          : Effect.mapEager(this.keys.decode(entry), (decoded) => this.show(decoded))
     )
   }
 
@@ -42,15 +45,27 @@ export class AttemptCollection<A, In> {
     const options = capture(given)
     return Effect.flatMapEager(checkRangeOptions(options, listNames), () => {
       const { onInvalid, ...range } = options
-      return Effect.flatMap(attempt.list(keys.toFullRange(range)), (page) => decodePage(keys, page, onInvalid))
+      return Effect.flatMap(
+        attempt.list(keys.toFullRange(range)),
+        (page) =>
+          Effect.map(decodePage(keys, page, onInvalid), (decoded) => {
+            for (const entry of decoded.entries) this.show(entry)
+            return decoded
+          })
+      )
     })
   }
 
   /** A value for a key that the function has read counts as an update of what it got. */
   encode(key: string, value: In): Encoded {
     const { attempt, keys } = this
-    const bytes = attempt.shown.get(keys.toFull(key))
     attempt.collections.add(keys)
-    return keys.encode(key, value, bytes && { bytes })
+    return keys.encode(key, value, attempt.shown.get(keys.toFull(key)))
+  }
+
+  private show(entry: CollectionEntry<A>): CollectionEntry<A> {
+    const shown = this.attempt.shown.get(this.keys.toFull(entry.key))
+    if (shown !== undefined) shown.output = entry.value
+    return entry
   }
 }

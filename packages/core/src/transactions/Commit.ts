@@ -11,7 +11,7 @@ import type { Attempt } from "./Attempt.ts"
 import type { Deadline } from "./Deadline.ts"
 import type { Store } from "./RevisionReader.ts"
 import type { TransactionError } from "./TransactionCalls.ts"
-import { toOp } from "./Write.ts"
+import { toOp, withoutKeptLease } from "./Write.ts"
 
 export interface Commit {
   readonly guards: Guards
@@ -32,7 +32,7 @@ export const prepareCommit = Effect.fnUntracedEager(function*(
     return yield* exceed(what, maxWideTxnOperations, "read neighbouring keys with list, or use several transactions")
   }
   const ops: Array<Op> = []
-  for (const [key, write] of writes) ops.push(yield* toOp(key, write))
+  for (const [key, write] of writes) ops.push(yield* toOp(key, reads.isMissing(key) ? withoutKeptLease(write) : write))
   return { guards, ops }
 })
 
@@ -40,7 +40,7 @@ export const prepareCommit = Effect.fnUntracedEager(function*(
 const unknownGuard = /unknown option "unchanged"|^not a transaction: .* at \["if"\]/
 
 /** How a node of 0.7.0 or earlier refuses a wide txn. */
-const olderLimit = /(guards|operations), and the limit is 128:|more than 8192 (JSON )?values/
+const olderLimit = /(guards|operations), and the limit is 128:|more than 8192 values/
 
 const explain = (error: TransactionError | Compacted): TransactionError => {
   // A commit reads no history, so only its answer can be lost with that.

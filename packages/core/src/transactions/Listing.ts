@@ -6,6 +6,7 @@ import { compareKeys, type Entry, withoutValue } from "../domain/Entry.ts"
 import { intersect, isWithin, type KeyInterval, keysWith } from "../domain/KeyInterval.ts"
 import { maxListed } from "../domain/Txn.ts"
 import { checkOptions } from "../recipes/Arguments.ts"
+import { ticketsPrefix } from "../recipes/Tickets.ts"
 import { pageOf } from "../requests/Requests.ts"
 import type { ReadSet } from "./ReadSet.ts"
 import type { RevisionReader } from "./RevisionReader.ts"
@@ -27,6 +28,15 @@ const cut = (
       ? { from: last ?? "", to: after }
       : { from: after === null ? "" : `${after}\0`, to: last === undefined ? null : `${last}\0` }
   )
+
+const toAsked = ({ from, prefix, to }: Record<"from" | "prefix" | "to", string | null>): KeyInterval =>
+  prefix === null ? { from: from ?? "", to } : keysWith(prefix)
+
+/** The range of a `list`. Null if its options are invalid. */
+export const findAsked = (options: TransactionListOptions | undefined): KeyInterval | null => {
+  const checked = pageOf(options)
+  return checked instanceof InvalidRequest ? null : toAsked(checked.scan)
+}
 
 const overlay = Effect.fnUntracedEager(function*(
   stored: ReadonlyArray<Entry>,
@@ -50,17 +60,20 @@ export const listWithWrites = Effect.fnUntraced(function*(
   yield* checkOptions(options, optionNames)
   const checked = pageOf(options)
   if (checked instanceof InvalidRequest) return yield* checked
-  const { after, limit, scan: { from, keysOnly, prefix, reverse, to } } = checked
-  const asked = prefix === null ? { from: from ?? "", to } : keysWith(prefix)
+  const { after, limit, scan: { keysOnly, reverse } } = checked
+  const asked = toAsked(checked.scan)
   const wanted = limit + 1 + writes.filter(([key, write]) => write === "delete" && isWithin(asked, key)).length
   let stored: ReadonlyArray<Entry> = []
+  /** Without tickets, which only the guard counts. */
+  let shown = stored
   while (true) {
-    const size = Math.min(maxListed, wanted - stored.length)
+    const size = Math.min(maxListed, wanted - shown.length)
     const page = yield* reader.list({ ...options, after: stored.at(-1)?.key ?? options?.after, limit: size })
     stored = [...stored, ...page.entries]
+    shown = stored.filter(({ key }) => !key.startsWith(ticketsPrefix))
     const fetched = cut(asked, reverse, after, page.more ? stored.at(-1)?.key : undefined)
     const visible = yield* overlay(
-      stored,
+      shown,
       writes.filter(([key]) => fetched !== null && isWithin(fetched, key)),
       reverse
     )

@@ -58,6 +58,10 @@ export class LocalLines {
     return place
   }
 
+  isShared(name: string): boolean {
+    return (this.lines.get(name)?.places.size ?? 0) > 1
+  }
+
   /** It may be called more than once. */
   leave(place: Place): void {
     const { deadline, names, state } = place
@@ -82,12 +86,19 @@ export class LocalLines {
   /** Returns the places whose turn has come, now that these lines have changed. */
   private beginTurns(changed: Set<Line>): ReadonlyArray<Place> {
     const begun: Array<Place> = []
+    // A place may be the first in 1,000 lines. So its lines are not searched again while the same one blocks it.
+    const blockers = new Map<Place, Line | undefined>()
+    const isBlocked = (place: Place): boolean => {
+      const line = blockers.get(place)
+      return line !== undefined && findFirst(line) !== place
+    }
     for (const line of changed) {
       changed.delete(line)
       const next = findFirst(line)
-      if (next.state !== "waiting") continue
+      if (next.state !== "waiting" || isBlocked(next)) continue
       const lines = next.names.map((name) => this.lines.get(name)!)
-      if (lines.some((one) => findFirst(one) !== next)) continue
+      blockers.set(next, lines.find((one) => findFirst(one) !== next))
+      if (isBlocked(next)) continue
       if (lines.some((one) => mustGoBack(next, one))) {
         for (const one of lines) {
           one.places.delete(next)

@@ -3,6 +3,7 @@
  *
  * Invariant (I223): each answer that the function got from the store is covered by a guard.
  */
+import { countBefore } from "../domain/calls/SortedKeys.ts"
 import type { UnchangedRange } from "../domain/calls/UnchangedRange.ts"
 import { compareKeys, type Entry } from "../domain/Entry.ts"
 import { intersect, isWithin, type KeyInterval } from "../domain/KeyInterval.ts"
@@ -39,9 +40,11 @@ const unite = (older: ListedRange, newer: ListedRange): ListedRange => {
 export class ReadSet {
   /** The keys that were read one by one; null for a missing one. */
   readonly entries: Map<string, Entry | null> = new Map()
-  ranges: ReadonlyArray<ListedRange> = []
+  /** They are in order, and do not overlap. */
+  readonly ranges: Array<ListedRange> = []
   /** True once the ranges have too many entries for a commit. No more are noted, so a long scan holds no memory. */
   hasTooManyEntries = false
+  private listedCount = 0
   /** The first key behind each page that said `more`. Only its existence was revealed. */
   private readonly following = new Set<string>()
 
@@ -50,29 +53,36 @@ export class ReadSet {
     if (this.hasTooManyEntries) return
     if (following !== undefined) this.following.add(following)
     let united: ListedRange = { ...part, sought, keys: new Set(keys.filter((key) => isWithin(part, key))) }
-    const others: Array<ListedRange> = []
-    for (const range of this.ranges) {
-      // A neighbour outside of `asked` may lie in another prefix of the caller's token, and no guard can span both.
-      if (reaches(range, part) && reaches(part, range) && intersect(range, asked) !== null) {
-        united = unite(range, united)
-      } else others.push(range)
+    const { ranges } = this
+    // A neighbour outside of `asked` may lie in another prefix of the caller's token, and no guard can span both.
+    const joins = (range: ListedRange): boolean =>
+      reaches(range, part) && reaches(part, range) && intersect(range, asked) !== null
+    const first = countBefore(ranges, (range) => compareKeys(range.from, part.from) < 0 && !joins(range))
+    let end = first
+    for (; end < ranges.length && joins(ranges[end]!); end++) {
+      this.listedCount -= ranges[end]!.keys.size
+      united = unite(ranges[end]!, united)
     }
-    this.ranges = [...others, united]
-    this.hasTooManyEntries = this.ranges.reduce((sum, range) => sum + range.keys.size, 0) > maxTxnEntries
+    ranges.splice(first, end - first, united)
+    this.listedCount += united.keys.size
+    this.hasTooManyEntries = this.listedCount > maxTxnEntries
   }
 
   /** Names the keys and the ranges that were read, and that a write of these keys changes. Each name occurs once. */
   nameLines(written: ReadonlyArray<string>): ReadonlyArray<string> {
     const names = written.filter((key) => this.has(key))
-    for (const range of this.ranges) {
-      const name = JSON.stringify([range.sought.from, range.sought.to])
-      if (written.some((key) => isWithin(range, key)) && !names.includes(name)) names.push(name)
-    }
-    return names
+    if (this.ranges.length === 0) return names
+    const changed = new Set(written.flatMap((key) => this.findRange(key) ?? []))
+    return [...new Set([...names, ...Array.from(changed, ({ sought }) => JSON.stringify([sought.from, sought.to]))])]
   }
 
-  private has(key: string): boolean {
+  has(key: string): boolean {
     return this.entries.has(key) || this.isListed(key)
+  }
+
+  /** True if the guards hold only while this key does not exist. */
+  isMissing(key: string): boolean {
+    return this.entries.get(key) === null || this.findRange(key)?.keys.has(key) === false
   }
 
   toGuards(revision: number): ReadonlyArray<Guard> {
@@ -90,6 +100,12 @@ export class ReadSet {
   }
 
   private isListed(key: string): boolean {
-    return this.ranges.some((range) => isWithin(range, key))
+    return this.findRange(key) !== undefined
+  }
+
+  private findRange(key: string): ListedRange | undefined {
+    if (this.ranges.length === 0) return undefined
+    const range = this.ranges[countBefore(this.ranges, ({ to }) => to !== null && compareKeys(to, key) <= 0)]
+    return range !== undefined && isWithin(range, key) ? range : undefined
   }
 }

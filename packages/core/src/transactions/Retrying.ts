@@ -19,11 +19,12 @@ import { Turn } from "./Turn.ts"
 /** A read reports its own error at the deadline, such as `NoLeader`. The function gets this long to pass that on. */
 const graceMs = 50
 
-const late = (runs: number): DeadlineExceeded =>
+const late = (runs: number, { contested }: Turn): DeadlineExceeded =>
   new DeadlineExceeded({
     message: runs === 1
       ? "the function of the transaction took until its timeout; nothing was changed"
-      : "the transaction conflicted with other writes until its timeout; nothing was changed"
+      : "the transaction conflicted with other writes until its timeout" +
+        `${contested === undefined ? "" : `, because ${contested} kept changing`}; nothing was changed`
   })
 
 const repeat = Effect.fnUntraced(function*<A, E, R>(
@@ -33,10 +34,10 @@ const repeat = Effect.fnUntraced(function*<A, E, R>(
   turn: Turn
 ): Effect.fn.Return<A, E | TransactionError, R> {
   for (let runs = 1;; runs++) {
-    if (deadline.left() <= 0) return yield* late(runs)
+    if (deadline.left() <= 0) return yield* late(runs, turn)
     const attempt = new Attempt(kv, deadline)
     const exit = yield* turn.run(Effect.suspend(() => body(attempt))).pipe(
-      Effect.timeoutOrElse({ duration: deadline.timeout() + graceMs, orElse: () => Effect.fail(late(runs)) }),
+      Effect.timeoutOrElse({ duration: deadline.timeout() + graceMs, orElse: () => Effect.fail(late(runs, turn)) }),
       Effect.ensuring(Effect.sync(() => void (attempt.isOver = true))),
       Effect.exit
     )
@@ -47,7 +48,7 @@ const repeat = Effect.fnUntraced(function*<A, E, R>(
     if ((yield* turn.awaitRivals(attempt)) && attempt.reader.revision !== undefined) continue
     // A commit just before the deadline would end a series of clear conflicts with an unknown outcome.
     const reserveMs = runs === 1 ? 0 : turn.reserveMs
-    if (deadline.left() <= reserveMs) return yield* late(runs)
+    if (deadline.left() <= reserveMs) return yield* late(runs, turn)
     const { revision, succeeded } = yield* turn.commit(commit, (whole) => sendCommit(kv, whole, deadline))
     if (succeeded) {
       for (const collection of attempt.collections) yield* collection.warnOfDroppedField()

@@ -5,6 +5,7 @@ import type { Compacted, ReadError } from "../DistKvError.ts"
 import { maxTxnOperations, maxWideTxnOperations } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
+import { outsideOfRun } from "../requests/slips/FiberCalls.ts"
 import type { Deadline } from "./Deadline.ts"
 import type { ReadSet } from "./ReadSet.ts"
 
@@ -69,7 +70,7 @@ export class RevisionReader {
   private read<A extends ReadInfo>(
     call: (options: AtRevision & CallOptions) => Effect.Effect<A, ReadError | Compacted>
   ): Effect.Effect<A, ReadError | Compacted> {
-    return Effect.mapBoth(call({ atRevision: this.revision, timeout: this.deadline.timeout() }), {
+    return Effect.mapBoth(outsideOfRun(() => call({ atRevision: this.revision, timeout: this.deadline.timeout() })), {
       onSuccess: (result) => {
         this.revision ??= result.revision
         return result

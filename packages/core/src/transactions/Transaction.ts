@@ -8,9 +8,11 @@ import { capture } from "../domain/calls/Capture.ts"
 import { refuse } from "../recipes/Arguments.ts"
 import { capturing } from "../requests/CapturedCalls.ts"
 import { checkBody, refuseOtherBody, refusePromiseBody } from "../requests/FunctionChecks.ts"
+import { captureWithinRun, CurrentRun, findCurrentRun, outsideOfRun } from "../requests/slips/FiberCalls.ts"
+import type { OuterCalls } from "../requests/slips/OuterCalls.ts"
 import type { Attempt } from "./Attempt.ts"
 import { AttemptCollection } from "./AttemptCollection.ts"
-import { runTransaction } from "./Retrying.ts"
+import { runWithSlipChecks } from "./Slips.ts"
 import type { TransactionCalls, TransactionCollection, TransactionError } from "./TransactionCalls.ts"
 
 /** The argument of a transaction's function. Its reads see one revision of the store, and its own writes. */
@@ -65,17 +67,24 @@ const view = (attempt: Attempt): Transaction => ({
 
 const name = "Transaction.run"
 
-/** Runs functions as transactions. */
-export const Transaction = {
+/** Runs functions as transactions of one store. `Needs` is what each call requires beside its function. */
+export interface TransactionRunner<Needs = never> {
   /**
    * Runs `f` and commits its writes atomically, as if nothing else had happened meanwhile. After a conflict, `f` runs
    * again until `timeout`, so it must have no other side effects. If it fails, nothing is written. It never runs again
    * after `OutcomeUnknown`.
    */
-  run: <A, E, R>(
+  readonly run: <A, E, R>(
     f: (tx: Transaction) => Effect.Effect<A, E, R>,
     options?: CallOptions
-  ): Effect.Effect<A, E | TransactionError, R | DistKv> => {
+  ) => Effect.Effect<A, E | TransactionError, R | Needs>
+}
+
+const makeRunner = <Needs>(store: Effect.Effect<DistKv["Service"], never, Needs>): TransactionRunner<Needs> => {
+  const run = <A, E, R>(
+    f: (tx: Transaction) => Effect.Effect<A, E, R>,
+    options?: CallOptions
+  ): Effect.Effect<A, E | TransactionError, R | Needs> => {
     if (typeof f !== "function") return refuse(`${name} needs a function`)
     const refusal = checkBody(name, f)
     if (refusal !== null) return Effect.fail(refusal)
@@ -84,7 +93,19 @@ export const Transaction = {
       if (Effect.isEffect(effect)) return effect
       return Effect.fail(Predicate.isPromiseLike(effect) ? refusePromiseBody(name) : refuseOtherBody(name))
     }
-    const captured = capture(options)
-    return Effect.flatMap(DistKv, (kv) => runTransaction(kv, body, captured))
+    const withinRun = (attempt: Attempt, calls: OuterCalls): Effect.Effect<A, E | InvalidRequest, R> =>
+      Effect.provideService(Effect.suspend(() => body(attempt)), CurrentRun, calls)
+    const [captured, site] = [capture(options), captureWithinRun(run)]
+    return Effect.flatMap(store, (kv) => {
+      const origin = { parent: findCurrentRun(), site }
+      return outsideOfRun(() => runWithSlipChecks(kv, withinRun, captured, origin))
+    })
   }
+  return { run }
 }
+
+/** Runs functions as transactions. */
+export const Transaction: TransactionRunner<DistKv> & {
+  /** Captures the store, so that the methods of your service do not require `DistKv`. */
+  readonly make: Effect.Effect<TransactionRunner, never, DistKv>
+} = { ...makeRunner(DistKv), make: Effect.map(DistKv, (kv) => makeRunner(Effect.succeed(kv))) }

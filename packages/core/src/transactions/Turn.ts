@@ -8,8 +8,8 @@
  *
  * Invariant (I226): it holds one ticket at most, and then waits only for earlier ones. So none can deadlock.
  */
-import { Effect, Fiber } from "effect"
-import { maxTxnOperations } from "../domain/Command.ts"
+import { Array as Arr, Effect, Fiber } from "effect"
+import { maxTxnOperations, maxWideTxnOperations } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { findStem } from "../domain/KeyInterval.ts"
 import { checkEveryMs, drawTicketKey, limitTurn, linePrefix, readTicketMs } from "../recipes/Tickets.ts"
@@ -45,6 +45,13 @@ interface OwnTicket {
   readonly revision: number
 }
 
+/** If no single key is known, one in a listed range has changed. */
+const nameContested = (key: string | undefined, { ranges }: Attempt["reads"]): string | undefined => {
+  if (key !== undefined) return JSON.stringify(key)
+  const stems = ranges.slice(0, 3).map((range) => JSON.stringify(findStem(range)))
+  return stems.length === 0 ? undefined : `the keys below ${stems.join(" or ")}${ranges.length > 3 ? " or others" : ""}`
+}
+
 const findCommonStem = (stems: ReadonlyArray<string>): string =>
   toStem(stems.reduce((common, stem) => {
     let length = 0
@@ -53,6 +60,8 @@ const findCommonStem = (stems: ReadonlyArray<string>): string =>
   }))
 
 export class Turn {
+  /** The key or range that it has last lost or waited for, as a message names it. */
+  contested: string | undefined
   private readonly kv: Store
   private readonly deadline: Deadline
   private readonly rivals: Rivals
@@ -107,6 +116,7 @@ export class Turn {
     const awaitKnown = (): Effect.Effect<boolean> =>
       this.findAhead(tickets.latest, keys) === undefined ? Effect.succeed(false) : this.awaitTickets(keys)
     if (ready === null) return Effect.flatMapEager(tickets.check(deadline.now(), keys), awaitKnown)
+    this.contested = nameContested(keys.find((key) => lines.isShared(key)), reads)
     // The yield keeps the stack flat when one rival after another ends without waiting.
     return Effect.flatMap(
       Effect.andThen(Effect.timeoutOption(ready.await, deadline.timeout()), Effect.yieldNow),
@@ -123,7 +133,9 @@ export class Turn {
     send: (commit: Commit) => Effect.Effect<A, E>
   ): Effect.Effect<A, E> {
     const began = this.deadline.now()
-    const ticket = ops.length > 0 && ops.length < maxTxnOperations ? this.ticket : null
+    // One more operation must not make the txn wide, which a cluster refuses during its upgrade.
+    const hasRoom = ops.length !== maxTxnOperations && ops.length < maxWideTxnOperations
+    const ticket = ops.length > 0 && hasRoom ? this.ticket : null
     return Effect.map(send({ guards, ops: ticket === null ? ops : [...ops, Op.delete(ticket.key)] }), (result) => {
       this.rivals.commitMs = this.deadline.now() - began
       if (result.succeeded && ticket !== null) this.stored = this.stored.filter((key) => key !== ticket.key)
@@ -133,7 +145,10 @@ export class Turn {
 
   /** Call it when a commit has failed at this revision. It returns when the function should run again. */
   afterConflict(attempt: Attempt, revision: number): Effect.Effect<void> {
-    if (!this.isLate(ticketAfterMs)) return Effect.void
+    if (!this.isLate(ticketAfterMs)) {
+      // A short timeout comes before any ticket, and must name the key too.
+      return this.isLate(this.deadline.totalMs / 2) ? Effect.ignore(this.findChanged(attempt, revision)) : Effect.void
+    }
     return Effect.gen({ self: this }, function*() {
       const before = this.ticket
       yield* Effect.ignore(this.coverConflict(attempt, revision))
@@ -157,14 +172,25 @@ export class Turn {
     return this.kv.txn({ then: tickets.map((key) => Op.delete(key)) })
   }
 
+  /** The keys that were read one by one, and have changed since. Every server takes batches of this size. */
+  private findChanged({ reads }: Pick<Attempt, "reads">, minRevision: number): Effect.Effect<Array<string>, unknown> {
+    const batches = Effect.forEach(Arr.chunksOf(reads.entries.keys(), maxTxnOperations), (keys) =>
+      Effect.map(
+        this.kv.getMany(keys, { consistency: "stale", minRevision, timeout: this.deadline.timeout() }),
+        ({ entries }) => keys.filter((key, i) => reads.entries.get(key)?.modRevision !== entries[i]?.modRevision)
+      ))
+    return Effect.map(batches, (found) => {
+      const changed = found.flat()
+      this.contested = nameContested(changed[0], reads)
+      return changed
+    })
+  }
+
   /** Takes a ticket for a key that has changed. If it has one for another key, or a range has changed, for a prefix. */
   private coverConflict({ reads }: Attempt, minRevision: number): Effect.Effect<void, unknown> {
     return Effect.gen({ self: this }, function*() {
-      const { deadline, kv, ticket } = this
-      const keys = [...reads.entries.keys()].slice(0, maxTxnOperations)
-      const options = { consistency: "stale", minRevision, timeout: deadline.timeout() } as const
-      const present = keys.length === 0 ? [] : (yield* kv.getMany(keys, options)).entries
-      const changed = keys.filter((key, i) => reads.entries.get(key)?.modRevision !== present[i]?.modRevision)
+      const { ticket } = this
+      const changed = yield* this.findChanged({ reads }, minRevision)
       if (ticket === null && changed.length > 0) return yield* this.takeTicket(changed[0]!)
       const stems = changed.length > 0 ? changed : reads.ranges.map(findStem)
       if (stems.length === 0 || !this.isLate(widenAfterMs)) return
@@ -217,6 +243,7 @@ export class Turn {
         const ahead = this.findAhead(line, keys)
         if (ahead === undefined) return
         if (ahead.key !== first.key) first = { key: ahead.key, since: deadline.now() }
+        this.contested ??= JSON.stringify(keys.find((key) => isTicketFor(ahead.key, key)))
         const statedMs = readTicketMs(ahead.value)
         if (deadline.now() - first.since > limitTurn(statedMs)) yield* this.remove([ahead.key])
         else if (this.ticket === null && this.isLate(ticketAfterMs)) {

@@ -25,6 +25,10 @@ export const combine = (earlier: Put | undefined, later: Put): Put =>
     attached: later.attached.keepLease === true ? earlier.attached : later.attached
   }
 
+/** For a key that is created, and so has no lease to keep. */
+export const withoutKeptLease = (write: Write): Write =>
+  write !== "delete" && write.attached.keepLease === true ? { ...write, attached: { leaseId: null } } : write
+
 const uncommitted = 0 as Revision
 
 export const readThrough = (

@@ -1,9 +1,17 @@
 /** `Transaction.run`. The Promise API's tests cover the calls of `tx`, which both APIs share. */
-import { Collection, DistKv, DistKvLayer, OutcomeUnknown, Transaction, type Txn } from "@distkv/core"
+import {
+  Collection,
+  DistKv,
+  DistKvLayer,
+  OutcomeUnknown,
+  Transaction,
+  type TransactionError,
+  type Txn
+} from "@distkv/core"
 import { SimCluster } from "@distkv/simulator"
 import { atLevel, finishUpgrade, setLevel } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
-import { Effect, Fiber, Latch, Logger, Option, Schema } from "effect"
+import { Context, Effect, Fiber, Latch, Layer, Logger, Option, Schema } from "effect"
 import { addOne, readNumber } from "./Bank.ts"
 
 type Kv = DistKv["Service"]
@@ -96,3 +104,38 @@ it.each([1, 2])("at level %i, only a transaction that lists and writes needs the
   for (const id of cluster.ids) cluster.call(id, listAndWrite)
   cluster.converge()
 })
+
+class Names extends Context.Service<Names, {
+  readonly take: (name: string) => Effect.Effect<boolean, TransactionError>
+}>()("Names") {}
+
+it.live("with Transaction.make, the methods of a service do not require the store", () => {
+  const make = Effect.map(
+    Transaction.make,
+    ({ run }) =>
+      Names.of({ take: (name) => run((tx) => Effect.tap(Effect.map(tx.get(name), Option.isNone), tx.set(name, ""))) })
+  )
+  return Names.use(({ take }) => Effect.all([take("ann"), take("ann")])).pipe(
+    Effect.map((results) => assert.deepStrictEqual(results, [true, false])),
+    Effect.provide(Layer.provide(Layer.effect(Names, make), DistKvLayer.memory))
+  )
+})
+
+it.each([["k/199", 1000], ["k/199", 30], ["r/", 1000]])(
+  "a timeout names %s, which kept changing for %i ms",
+  (key, timeout) => {
+    const cluster = SimCluster.make({ nodes: 1 })
+    cluster.start()
+    const running = Transaction.run(
+      Effect.fnUntraced(function*(tx) {
+        yield* Effect.all(Array.from({ length: 200 }, (_, i) => tx.get(`k/${i}`)), { concurrency: "unbounded" })
+        yield* tx.list({ prefix: "r/" })
+        yield* DistKv.use((kv) => kv.set(key, ""))
+        yield* Effect.andThen(Effect.sleep(timeout / 10), tx.set("a", ""))
+      }),
+      { timeout }
+    )
+    const { message } = cluster.call("n1", Effect.flip(running))
+    assert.match(message, new RegExp(`conflicted.*"${key}" kept changing.*writes without tx remain`))
+  }
+)

@@ -92,3 +92,13 @@ it.each([[1000, 1], [128, 9]])("a server that reads %i keys at once gets %i call
   start().call("n1", Effect.updateService(readAll, DistKv, limited))
   assert.strictEqual(calls, expected)
 })
+
+it.each([[3, 128], [4, 1000]])("at level %i, a ticket adds no operation to %i", (level, count) => {
+  const tickets: Array<string> = []
+  const disturb = DistKv.use(Effect.fnUntraced(function*(kv) {
+    tickets.push(...(yield* kv.list({ prefix: ".distkv/turns/" })).entries.map(({ key }) => key))
+    if (tickets.length === 0) yield* Effect.delay(kv.set(keys[count - 1]!, "0"), 100)
+  }))
+  start(atLevel(level)).call("n1", addOne(listKeys(count), Effect.orDie(disturb)))
+  assert.include(tickets[0], `/k/${count - 1}#`)
+})

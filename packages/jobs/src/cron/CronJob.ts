@@ -1,6 +1,6 @@
 /** Cron jobs that run once for all replicas. */
 import { DistKv, InvalidRequest } from "@distkv/core/internal/contract"
-import { refuse } from "@distkv/core/internal/jobs"
+import { outsideOfRun, refuse } from "@distkv/core/internal/jobs"
 import { DateTime, Effect, Layer, type Scope } from "effect"
 import type { Job } from "../JobQueueCalls.ts"
 import { startInGroups } from "../worker/DrainGroup.ts"
@@ -28,7 +28,7 @@ const start = <E, R>(
   }
   const run = toHandler(({ data, ...job }: Job<number>) => handler({ ...job, scheduledAt: DateTime.makeUnsafe(data) }))
   return DistKv.use((kv) =>
-    startInGroups(kv, startSchedule(kv, terms, run)).pipe(
+    outsideOfRun(() => startInGroups(kv, startSchedule(kv, terms, run))).pipe(
       Effect.map(({ close }) => ({ ...makeScheduleControls(kv, terms), close }))
     )
   )

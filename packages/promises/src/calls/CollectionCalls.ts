@@ -4,6 +4,7 @@ import {
   type Codec,
   type CollectionEvent,
   type CollectionMessage,
+  describeCollection,
   type Entry,
   findKeyspace,
   findUnknownName,
@@ -23,6 +24,7 @@ import { ClockChecks } from "../schemas/ClockChecks.ts"
 import { makeStandardCodec } from "../schemas/StandardCodec.ts"
 import { toLiveMap, toLiveValue } from "./LiveCalls.ts"
 import type { Service } from "./Service.ts"
+import { withSlipChecks } from "./SlipChecks.ts"
 
 export const makeCodec = <In, A>(
   schema: StandardSchema<In, A> | undefined,
@@ -72,7 +74,7 @@ export const makeCollectionCall =
   ): Plain.Collection<A, In> => {
     const values = orThrow(makeCollection(kv, prefix, makeCodec(schema, clockChecks, settings), settings))
     const { absent, key, op, present } = values
-    return {
+    return withSlipChecks<Plain.Collection<A, In>>(kv, runner, describeCollection(prefix), {
       ...toKeyspaceField(findKeyspace(values)),
       prefix,
       key,
@@ -100,5 +102,5 @@ export const makeCollectionCall =
       op: { ...op, set: (key, value, options) => op.set(key, value, options) as SetOp },
       decode: (entry) => runner.observe(undefined, () => values.decode(entry as Entry & typeof entry)),
       encode: (key, value) => runner.observe(undefined, () => values.encode(key, value))
-    }
+    })
   }

@@ -1,5 +1,5 @@
 /** The twin of `JobQueue`, with a Standard Schema as its codec. */
-import type { Codec } from "@distkv/core/internal/contract"
+import { type Codec, describeQueue } from "@distkv/core/internal/contract"
 import type { WorkOptions } from "@distkv/jobs"
 import { checkWorkOptions, makeProducer } from "@distkv/jobs/internal"
 import { Effect } from "effect"
@@ -15,6 +15,7 @@ import { makeCodec } from "./CollectionCalls.ts"
 import { toErrorHandler } from "./Handlers.ts"
 import { makeJobManagement } from "./ManagementCalls.ts"
 import { type Service, withoutOptions } from "./Service.ts"
+import { withSlipChecks } from "./SlipChecks.ts"
 import { runWorker, splitReplace } from "./Workers.ts"
 
 const loadWorker = Effect.promise(() => import("../starting/parts/Worker.ts"))
@@ -48,7 +49,7 @@ export const makeQueueCall =
     const { calls, source } = third === undefined && isOptions(second)
       ? openQueue<In, A>(kv, name, undefined, second, clockChecks)
       : openQueue(kv, name, second as StandardSchema<In, A> | undefined, third, clockChecks)
-    return {
+    return withSlipChecks<Queue<A, In>>(kv, runner, describeQueue(name), {
       name,
       add: (data, options) => runner.call("write", options, (rest) => calls.add(data, rest)),
       pause: (options) => runner.call("write", options, withoutOptions(calls.pause)),
@@ -68,5 +69,5 @@ export const makeQueueCall =
           (handler) => Effect.flatMap(loadWorker, ({ startWorker }) => startWorker(source, handler, terms))
         )
       }
-    }
+    })
   }

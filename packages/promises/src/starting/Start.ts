@@ -7,6 +7,7 @@ import {
   findUnknownName,
   LockHolder,
   readMillis,
+  storeCalls,
   warnOfUnknownOptions
 } from "@distkv/core/internal/contract"
 import { Clock, Context, Effect, type Exit, identity, type Scope } from "effect"
@@ -24,6 +25,7 @@ import { makeElectionCalls, makeLockCalls } from "../calls/LockCalls.ts"
 import { makeMonitoringCalls } from "../calls/MonitoringCalls.ts"
 import { makeQueueCall } from "../calls/QueueCalls.ts"
 import type { Direct, Service } from "../calls/Service.ts"
+import { withSlipChecks } from "../calls/SlipChecks.ts"
 import { makeTransactionCall } from "../calls/TransactionCalls.ts"
 import { closedMeanwhile, type Failure, invalid, toError, unwrap, unwrapClose } from "../running/Failures.ts"
 import { keepAlive, storeClock } from "../running/KeepAlive.ts"
@@ -131,8 +133,8 @@ export const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: 
     unwrapClose(await (closed ??= keepAlive(Promise.resolve().then(() => runner.close(service, timeoutMs)))))
   }
   return {
-    ...makeReads(kv, runner, direct),
-    ...makeWrites(kv, runner, direct),
+    ...withSlipChecks(kv, runner, storeCalls, makeReads(kv, runner, direct)),
+    ...withSlipChecks(kv, runner, storeCalls, makeWrites(kv, runner, direct)),
     ...makeLeaseCalls(kv, runner),
     ...makeLockCalls(kv, runner),
     ...makeElectionCalls(kv, runner),

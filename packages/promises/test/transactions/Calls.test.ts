@@ -153,3 +153,15 @@ it("close waits for a transaction in progress", async () => {
   await kv.close()
   assert.strictEqual(await running, "1")
 })
+
+it("a list leaves tickets out, and its guard still holds", async () => {
+  const kv = await openForTest()
+  await kv.setMany(
+    [..."1234".split("").map((id) => `.distkv/turns/x#turn-${id}`), "!", "a", "b"].map((key) => [key, ""])
+  )
+  const { entries, more } = await kv.transaction((tx) => {
+    tx.set("z", "")
+    return tx.list({ limit: 2 })
+  })
+  assert.deepStrictEqual([entries.map(({ key }) => key), more], [["!", "a"], true])
+})

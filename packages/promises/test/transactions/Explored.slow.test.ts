@@ -1,9 +1,9 @@
 /** I223, I224: `explore` finds no fault in a bank that is written with transactions, in either API. */
-import { Collection, Transaction } from "@distkv/core"
+import { Collection, DistKv as Store, Transaction } from "@distkv/core"
 import { isFull } from "@distkv/harness"
 import { explore as exploreEffects } from "@distkv/simulator"
 import { Effect, Option, Schema } from "effect"
-import { assert, it } from "vitest"
+import { assert, expect, it } from "vitest"
 import type { DistKv } from "../../src/index.ts"
 import { explore } from "../../src/testing/index.ts"
 
@@ -52,6 +52,7 @@ it("with Promises", async () => {
     options
   )
   assert.property(report.errors, "OutcomeUnknown")
+  assert.isEmpty(report.warnings)
 }, 900_000)
 
 it("with Effect", async () => {
@@ -75,4 +76,22 @@ it("with Effect", async () => {
   const service = Collection.make("balances/", Schema.Int)
   const report = await exploreEffects(() => ({ service, actions: { transfer, audit }, model, verify }), options)
   assert.property(report.errors, "OutcomeUnknown")
+  assert.isEmpty(report.warnings)
+}, 900_000)
+
+it("a write without tx is in the report and in the story (I252)", async () => {
+  const few = { ...options, runs: 2, faults: [] }
+  const test = {
+    service: (kv: DistKv) => kv,
+    actions: { pay: (kv: DistKv, n: number) => kv.transaction(() => kv.set(`paid/${n}`, "")) }
+  }
+  const pay = (kv: Store["Service"], n: number) => Transaction.run(() => kv.set(`paid/${n}`, ""))
+  const reports = [
+    await explore(() => test, few),
+    await exploreEffects(() => ({ service: Effect.service(Store), actions: { pay } }), few)
+  ]
+  for (const { warnings } of reports) expect(warnings).toEqual([expect.stringMatching(/writes "paid.*Explored\.slow/)])
+  const steps = [{ at: 0, node: "n1", call: "pay", n: 1 }] as const
+  await expect(explore(() => ({ ...test, verify: () => false }), { seed: 1, steps, reportDir: false }))
+    .rejects.toThrow(/n1 +# warning: a transaction writes "paid\/1"/)
 }, 900_000)

@@ -93,7 +93,7 @@ it.live("the work of decoding is bounded", () =>
   onFrames(function*({ connect }) {
     const { link } = yield* connect()
     const refusals = {
-      "more than 8192 values": [Array.from({ length: 9000 }, () => 0)],
+      "more than 32768 values": [Array.from({ length: 33_000 }, () => 0)],
       "only values may be bytes": [new Uint8Array(100_000)],
       "invalid name": [JSON.parse('{"__proto__":{}}')],
       "nested deeper": JSON.parse("[".repeat(20) + "]".repeat(20))

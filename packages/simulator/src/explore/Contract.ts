@@ -114,6 +114,8 @@ export interface ExploreReport<Action extends string = string> {
   readonly sometimes: Readonly<Record<string, number>>
   /** The runs whose calls had too many possible orders to compare them with the model. */
   readonly undecided: number
+  /** The warnings about mistakes in transactions, one for each place in your code. */
+  readonly warnings: ReadonlyArray<string>
 }
 
 /** The error of an exploration. Its message tells what happened, and its `cause` is what your code threw. */

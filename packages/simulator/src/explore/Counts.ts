@@ -15,12 +15,14 @@ export class Counts {
   readonly #sometimes = new Map<string, number>()
   /** An error of each action, if possible one that no fault explains. */
   readonly #examples = new Map<string, string>()
+  readonly #warnings = new Map<string, string>()
   #runs = 0
   #undecided = 0
 
-  add({ calls, isUndecided, sometimes, struck }: Journal): void {
+  add({ calls, isUndecided, sometimes, struck, warnings }: Journal): void {
     this.#runs++
     if (isUndecided) this.#undecided++
+    for (const [place, message] of warnings) this.#warnings.set(place, message)
     for (const fault of struck) increase(this.#faults, fault)
     for (const [text, held] of sometimes) increase(this.#sometimes, text, held ? 1 : 0)
     for (const { action, answer, failure } of calls) {
@@ -55,7 +57,8 @@ export class Counts {
       faults: Object.fromEntries(this.#faults),
       errors: Object.fromEntries(this.#errors),
       sometimes: Object.fromEntries(this.#sometimes),
-      undecided: this.#undecided
+      undecided: this.#undecided,
+      warnings: [...this.#warnings.values()]
     }
   }
 }

@@ -48,6 +48,8 @@ export class Journal {
   readonly calls: Array<Call> = []
   readonly struck: Array<Fault> = []
   readonly sometimes: Map<string, boolean> = new Map()
+  /** The first warning about each place in the service's code. */
+  readonly warnings: Map<string, string> = new Map()
   steps: ReadonlyArray<Step> = []
   moments: ReadonlyArray<PassedMoment> = []
   /** The first one ends the run. */
@@ -69,6 +71,12 @@ export class Journal {
 
   end(happening: Happening, text: string, isOk: boolean): void {
     if (this.finding === null) happening.end ??= { at: this.now(), order: this.#order++, text, isOk }
+  }
+
+  warn(node: string, place: string, message: string): void {
+    if (this.warnings.has(place)) return
+    this.warnings.set(place, message)
+    this.begin("note", node, `warning: ${message}`)
   }
 
   fail(node: string | null, finding: Finding): void {

@@ -1,5 +1,6 @@
 /** One start of the user's service on one node. Its states are starting, serving, stopping and over. */
 import { awaitReady, DistKv } from "@distkv/core"
+import { SlipObserver } from "@distkv/core/internal/simulator"
 import { Cause, Context, Effect, Exit, type Fiber, Random, Scheduler, Scope } from "effect"
 import { describeBriefly, describeError, findBugs, isOutage } from "../service/Errors.ts"
 import type { Moments } from "../service/Moments.ts"
@@ -73,6 +74,7 @@ export class ServiceProcess implements Owner {
     }, Context.get(node.services!, DistKv))
     this.#context = Context.merge(host.context, observed).pipe(
       Context.add(Scheduler.Scheduler, this.#makeScheduler()),
+      Context.add(SlipObserver, (place, message) => journal.warn(node.id, place, message)),
       Context.add(Random.Random, {
         nextDoubleUnsafe: () => drawRandom().next(),
         nextIntUnsafe: () => drawRandom().nextIntUnsafe()

@@ -78,8 +78,12 @@ const marks: Readonly<Record<Happening["kind"], string>> = {
   failure: "!! "
 }
 
+/** The story may cut a warning, or leave it out. */
+const repeatWarnings = ({ warnings }: Journal): string =>
+  Array.from(warnings.values(), (message) => `\n\nWarning: ${message}`).join("")
+
 export const tellStory = (journal: Journal): string =>
   selectLines(journal, 24).flatMap(({ at, happening: { kind, node }, skipped, text }) => [
     ...skipped === 0 ? [] : [`${" ".repeat(19)}${showSkipped(skipped)}`],
     `${showTime(at).padStart(11)}  ${node ?? "  "}  ${marks[kind]}${toLine(text, kind === "failure" ? 90 : 160)}`
-  ]).join("\n")
+  ]).join("\n") + repeatWarnings(journal)

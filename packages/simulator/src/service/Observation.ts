@@ -1,6 +1,13 @@
 /** Shows what one process of a user's service does: its store calls, locks, watches, jobs and defects. */
 import { DistKv, type Guarded, type Revision } from "@distkv/core"
-import { findNodeCalls, HandlerObserver, type ObserveHandler, withNodeCalls } from "@distkv/core/internal/simulator"
+import {
+  findNodeCalls,
+  HandlerObserver,
+  type ObserveHandler,
+  storeCalls,
+  withNodeCalls,
+  withSlipChecks
+} from "@distkv/core/internal/simulator"
 import { Context, Effect, Exit, Metric, Result, Stream } from "effect"
 import { types } from "node:util"
 import type { Activity } from "../explore/Contract.ts"
@@ -168,11 +175,12 @@ const observeHandlers = (observer: Observer): ObserveHandler => (queue, { attemp
 
 /** The services that a user's service gets in place of the node's own. */
 export const makeObservedContext = (observer: Observer, kv: Service): Context.Context<DistKv> =>
-  Context.make(DistKv, withNodeCalls(observeStore(observer, kv), findNodeCalls(kv)!)).pipe(
-    Context.add(HandlerObserver, observeHandlers(observer)),
-    // This sees the end of every fiber. Unlike a `Supervisor`, it exists in all supported versions of Effect.
-    Context.add(Metric.FiberRuntimeMetrics, {
-      recordFiberStart: () => {},
-      recordFiberEnd: (_, exit) => reportBugs(observer, exit, observer.isFiberDefect)
-    })
-  )
+  Context.make(DistKv, withNodeCalls(withSlipChecks(kv, observeStore(observer, kv), storeCalls), findNodeCalls(kv)!))
+    .pipe(
+      Context.add(HandlerObserver, observeHandlers(observer)),
+      // This sees the end of every fiber. Unlike a `Supervisor`, it exists in all supported versions of Effect.
+      Context.add(Metric.FiberRuntimeMetrics, {
+        recordFiberStart: () => {},
+        recordFiberEnd: (_, exit) => reportBugs(observer, exit, observer.isFiberDefect)
+      })
+    )

@@ -2,6 +2,9 @@
 import { Effect } from "effect"
 import { DistKv } from "../../DistKv.ts"
 import { capture } from "../../domain/calls/Capture.ts"
+import { describeWrite } from "../../requests/slips/Accesses.ts"
+import { captureWithinRun, noteWhenRun } from "../../requests/slips/FiberCalls.ts"
+import { identifyStore } from "../../requests/slips/OuterCalls.ts"
 import type { IncrementError, IncrementResult } from "./Increment.ts"
 import { findSums, type IncrementOptions } from "./Sums.ts"
 
@@ -13,6 +16,10 @@ export const Counter = {
    */
   increment: (key: string, options?: IncrementOptions): Effect.Effect<IncrementResult, IncrementError, DistKv> => {
     const captured = capture(options)
-    return Effect.flatMap(DistKv, (kv) => findSums(kv).increment(key, captured))
+    const site = captureWithinRun(Counter.increment)
+    return Effect.flatMap(
+      DistKv,
+      (kv) => noteWhenRun(identifyStore(kv), describeWrite, key, site, findSums(kv).increment(key, captured))
+    )
   }
 }

@@ -63,7 +63,7 @@ forEachKind((store) => {
       await kv.getMany(["r/read", "r/guarded", "r/unwritten"])
       await tx.get("r/read")
       tx.set("r/guarded", "1", { ifRevision: 0 })
-      for (const key of ["r/a", "r/b1", "r/read", "r/blind"]) tx.set(key, "1")
+      for (const key of ["r/a", "r/b1", "r/read", "r/unread"]) tx.set(key, "1")
     })
     expectWarnings(/reads "r\/a".*lose an update/, /reads "r\/b1"/)
   })

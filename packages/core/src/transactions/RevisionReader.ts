@@ -1,5 +1,5 @@
 /** Reads the store for one run of a transaction. The first read is linearizable, and all others use its revision. */
-import { Effect, Iterable, Semaphore } from "effect"
+import { Effect, Iterable, Latch, Semaphore } from "effect"
 import type { AtRevision, CallOptions, DistKv, ListOptions, ListResult, ReadInfo } from "../DistKv.ts"
 import type { Compacted, ReadError } from "../DistKvError.ts"
 import { maxTxnOperations, maxWideTxnOperations } from "../domain/Command.ts"
@@ -21,6 +21,8 @@ export class RevisionReader {
   /** The keys for the next `getMany`. */
   private readonly wanted = new Set<string>()
   private batchSize: number = maxWideTxnOperations
+  /** Opens after a read of very many keys. The semaphore would take a turn of the event loop for each caller. */
+  private wideRead: Latch.Latch | null = null
   private readonly oneAtATime = Semaphore.makeUnsafe(1)
 
   constructor(kv: Store, deadline: Deadline, reads: ReadSet) {
@@ -36,7 +38,11 @@ export class RevisionReader {
     if (known !== undefined) return Effect.succeed(known)
     wanted.add(key)
     const readWanted = Effect.suspend(() => found.has(key) ? Effect.void : this.fetchWithOthers(key))
-    return Effect.map(this.oneAtATime.withPermit(readWanted), () => found.get(key) ?? null)
+    const inTurn = this.oneAtATime.withPermit(readWanted)
+    const reading = Effect.suspend(() =>
+      this.wideRead === null ? inTurn : Effect.flatMap(this.wideRead.await, () => found.has(key) ? Effect.void : inTurn)
+    )
+    return Effect.map(reading, () => found.get(key) ?? null)
   }
 
   list(options: ListOptions): Effect.Effect<ListResult, ReadError | Compacted> {
@@ -49,15 +55,24 @@ export class RevisionReader {
     wanted.delete(key)
     const others = Array.from(Iterable.take(wanted, this.batchSize - 1))
     for (const other of others) wanted.delete(other)
-    return Effect.catch(this.fetch([key, ...others]), (error) => {
+    const isWide = others.length >= maxTxnOperations
+    return Effect.catch(isWide ? this.fetchWide([key, ...others]) : this.fetch([key, ...others]), (error) => {
       if (error._tag !== "InvalidRequest" || others.length === 0) return Effect.fail(error)
       // Together, the values may be too large, or the caller may lack the right to one of the others.
-      if (others.length < maxTxnOperations) return this.fetch([key])
+      if (!isWide) return this.fetch([key])
       // A server up to 0.7.0 also reads fewer keys at once.
       this.batchSize = maxTxnOperations
       for (const other of others) wanted.add(other)
       return this.fetchWithOthers(key)
     })
+  }
+
+  private fetchWide(keys: ReadonlyArray<string>): Effect.Effect<void, ReadError | Compacted> {
+    return Effect.acquireUseRelease(
+      Effect.sync(() => this.wideRead = Latch.makeUnsafe()),
+      () => this.fetch(keys),
+      (latch) => latch.open
+    )
   }
 
   private fetch(keys: ReadonlyArray<string>): Effect.Effect<void, ReadError | Compacted> {

@@ -25,7 +25,9 @@ const looksAt = (read: Read, input: Tree, path: Path): Effect.Effect<boolean> =>
       hasLooked = true
       return value
     },
-    set: (next: Tree): void => void (value = next)
+    set: (next: Tree): void => {
+      value = next
+    }
   })
   return Effect.mapEager(tryReading(read, input), () => hasLooked)
 }

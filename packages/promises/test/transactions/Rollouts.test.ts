@@ -113,7 +113,12 @@ const cases: ReadonlyArray<Case> = Arr.makeBy(100, (seed) => ({
   update: (part) => change(makePrng(seed).fork("update"), part, seed % 4 < 2)
 }))
 
-const check = ({ before, prefix, update }: Case, after: Part, log: ReadonlyArray<string>, mustKeep: boolean): void => {
+const expectKeptOrNamed = (
+  { before, prefix, update }: Case,
+  after: Part,
+  log: ReadonlyArray<string>,
+  mustKeep: boolean
+): void => {
   assert.deepStrictEqual(withoutMarks(after), withoutMarks(update(before)), prefix)
   const warned = log.filter((line) => line.includes(`"${prefix}"`)).join().replace(/\.\d+\./g, ".N.")
   const older = new Map(flatten(before).map((placed) => [placed.part.id, placed]))
@@ -141,7 +146,7 @@ describe.each([true, undefined])("with keepUnknownFields: %s, no field moves or 
       await (index % 2 === 0 ? older.update("k", one.update) : kv.transaction(async (tx) => {
         tx.collection(older).set("k", one.update((await tx.collection(older).get("k"))!))
       }))
-      check(one, (await newer.get("k"))!, log, keeps === true && name !== "ArkType")
+      expectKeptOrNamed(one, (await newer.get("k"))!, log, keeps === true && name !== "ArkType")
     }
   })
 
@@ -152,7 +157,7 @@ describe.each([true, undefined])("with keepUnknownFields: %s, no field moves or 
       const newer = yield* Collection.make(one.prefix, newSchema)
       yield* newer.set("k", one.before)
       yield* (yield* Collection.make(one.prefix, oldSchema, options)).update("k", one.update)
-      check(one, yield* Effect.flatMap(newer.get("k"), Effect.fromOption), log, keeps === true)
+      expectKeptOrNamed(one, yield* Effect.flatMap(newer.get("k"), Effect.fromOption), log, keeps === true)
     })
     return Effect.forEach(cases, play).pipe(
       Effect.provide([DistKvLayer.memory, Logger.layer([Logger.make(({ message }) => log.push(String(message)))])]),

@@ -27,7 +27,7 @@ const otherCallWeight = 16
 const stepsMs = 2
 /** Room for the key and the options of a set. */
 const setHeadBytes = 4096
-/** Calls without values or a list of keys may have this part of `maxCallBytes`: room for the most leases of one call. */
+/** Calls without values or many keys may have this part of `maxCallBytes`: room for the most leases of one call. */
 const shareWithoutValues = 1 / 16
 
 export interface InboxOwner {

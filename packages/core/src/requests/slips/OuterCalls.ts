@@ -51,7 +51,7 @@ export class OuterCalls {
     return this.store === store && !this.isOver ? this : this.parent?.findOpen(store)
   }
 
-  /** Returns the warning to log, if there is one. Arguments that cannot be described are left for the store to refuse. */
+  /** Returns the warning to log, if any. Arguments that cannot be described are left for the store to refuse. */
   note(describe: DescribeCall, argument: unknown, site: CallSite = {}): Effect.Effect<void> {
     const access = Result.getOrNull(Result.try(() => describe(argument as never)))
     if (access === null) return Effect.void

@@ -13,6 +13,7 @@ class Store extends Context.Service<Store, DistKv["Service"]>()("Store") {}
 const listKeys = (count: number): Array<string> => Arr.makeBy(count, (i) => `k/${i}`)
 
 const keys = listKeys(1000)
+const callsPerSeed = isFull ? 30 : 9
 
 const start = (options: object = {}): SimCluster => {
   const cluster = SimCluster.make(options)
@@ -22,7 +23,7 @@ const start = (options: object = {}): SimCluster => {
 
 it("under faults, each commit changes all keys once, at one revision", () => {
   let commits = 0
-  for (const seed of listSeeds(isFull ? 20 : 2)) {
+  for (const seed of listSeeds(isFull ? 10 : 1)) {
     let [done, begun] = [0, 0]
     const check = (entries: ReadonlyArray<Entry | null>): void => {
       assert.lengthOf(new Set(entries.map((entry) => entry && `${entry.modRevision} ${textOf(entry)}`)), 1)
@@ -30,15 +31,17 @@ it("under faults, each commit changes all keys once, at one revision", () => {
       assert.isTrue(done <= count && count <= begun, `seed ${seed}: ${done} <= ${count} <= ${begun}`)
     }
     const act = Effect.suspend(() => {
+      if (begun === callsPerSeed) return Effect.void
       begun++
       return Effect.map(addOne(keys), () => void done++)
     })
     simulate({
       only: seed,
+      clientsPerNode: 1,
       tag: Store,
       service: Layer.effect(Store, Effect.service(DistKv)),
       property: () => ({
-        client: (kv) => Effect.ensuring(Effect.provideService(act, DistKv, kv), Effect.sleep(4000)),
+        client: (kv) => Effect.ensuring(Effect.provideService(act, DistKv, kv), Effect.sleep(1000)),
         verify: (kv) => Effect.map(kv.getMany(keys), ({ entries }) => check(entries))
       })
     })

@@ -7,7 +7,7 @@ import { recordHeaderBytes } from "../../src/domain/LogEntry.ts"
 import type { Revision, Term } from "../../src/domain/Position.ts"
 import type { TxnGuard, TxnOperation, TxnOperationOf } from "../../src/domain/Txn.ts"
 import { MalformedRecord } from "../../src/formats/RecordHeader.ts"
-import { decodeCommand, encodeCommand, forwardedCommand } from "../../src/store/Commands.ts"
+import { decodeCommand, encodeCommand, forwardedCommand, guessChanges } from "../../src/store/Commands.ts"
 import { Damage, damaged, key, plain, withKeys } from "../domain/Samples.ts"
 
 const keys = Arbitrary.array(key, { minLength: 1, maxLength: 5 })
@@ -277,4 +277,14 @@ describe("a forwarded record", () => {
       assert.isFalse(isForwardable(record), `byte ${at}`)
     }
   })
+})
+
+it.each([128, 129, 256, 1000])("the record of a txn holds %i operations, and tells their number (I251)", (count) => {
+  const sets = Array.from({ length: count }, (_, i) => set(`${i}`))
+  const puts = sets.map(({ key, value }) => ({ key, value }))
+  for (const command of [txn([], sets), { _tag: "Txn", puts } as const]) {
+    const record = encodeCommand(command)
+    assert.strictEqual(guessChanges(record), count)
+    assert.deepStrictEqual(plain(decodeCommand(record)), plain(command))
+  }
 })

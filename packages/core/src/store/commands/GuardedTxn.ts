@@ -70,6 +70,17 @@ export const peekClaim = (record: Uint8Array): JobClaim | null => {
   return readClaim(reader)
 }
 
+const countLongerBranch = (record: Uint8Array): number => {
+  const held = record[recordHeaderBytes + 1]!
+  const other = record[recordHeaderBytes + 2]!
+  if ((record[flagsAt]! & wide) === 0) return Math.max(held, other)
+  const reader = new ByteReader(record, recordHeaderBytes + countsBytes)
+  if (isGranting(record)) readGrant(reader)
+  if ((record[flagsAt]! & claiming) !== 0) readClaim(reader)
+  const high = reader.view(3)
+  return Math.max(held + (high[1]! << 8), other + (high[2]! << 8))
+}
+
 const addedBytes = ({ pastReads }: GuardedTxn): number => pastReads === undefined ? 0 : sizesBytes
 
 export const guardedTxn: Definition<GuardedTxn> = {
@@ -126,7 +137,7 @@ export const guardedTxn: Definition<GuardedTxn> = {
 
   addedBytes,
 
-  guessChanges: (record) => Math.max(record[recordHeaderBytes + 1]!, record[recordHeaderBytes + 2]!),
+  guessChanges: countLongerBranch,
 
   prepare: (command, source) => new PreparedTxn(source, (mode) => new TxnRun(source, command, mode)),
 

@@ -77,8 +77,6 @@ const plainCodecs: Readonly<Record<ValueFormat, Codec<unknown>>> = {
   }
 }
 
-export const jsonCodec: Codec<unknown> = plainCodecs.json
-
 /** The codec of a format, without a schema. */
 export const plainCodec = (format: ValueFormat = "json"): Checked<Codec<unknown>> =>
   Object.hasOwn(plainCodecs, format) ? plainCodecs[format] : invalid('format must be "json", "text" or "bytes"')

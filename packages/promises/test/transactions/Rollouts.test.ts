@@ -141,7 +141,7 @@ describe.each([true, undefined])("with keepUnknownFields: %s, no field moves or 
     await using kv = await open({ memory: true, logLevel: "warn", log: ({ message }) => void log.push(message) })
     const schemas = [false, true].map((isNew) => make(isNew) as StandardSchema<Part, Part>)
     for (const [index, one] of cases.entries()) {
-      const [older, newer] = [kv.collection(one.prefix, schemas[0]!, options), kv.collection(one.prefix, schemas[1]!)]
+      const [older, newer] = [kv.collection(one.prefix, schemas[0], options), kv.collection(one.prefix, schemas[1])]
       await newer.set("k", one.before)
       await (index % 2 === 0 ? older.update("k", one.update) : kv.transaction(async (tx) => {
         tx.collection(older).set("k", one.update((await tx.collection(older).get("k"))!))

@@ -105,8 +105,9 @@ const toBody = <A>(
     await Promise.resolve()
     try {
       const result = await withinRun(calls, () => f(view(run)))
-      if (reads.isEmpty) return result
-      const what = `returns while its read of ${JSON.stringify(await reads.settle())} is open`
+      const openKey = reads.hasRead ? await reads.settle() : null
+      if (openKey === null) return result
+      const what = `returns while its read of ${JSON.stringify(openKey)} is open`
       if (reads.lateWrite === null) runner.fork(warnOfSlip(calls.store, what, `It should ${awaitRemedy}`, site))
       return result
     } finally {

@@ -1,5 +1,6 @@
 /** I252, I253: the mistakes in a transaction's function, in every kind of store. */
 import { Array as Arr } from "effect"
+import { runInThisContext } from "node:vm"
 import { assert, beforeEach, it } from "vitest"
 import { Op, type Transaction } from "../../src/index.ts"
 import { forEachKind } from "../Kinds.ts"
@@ -83,6 +84,20 @@ forEachKind((store) => {
     expectWarnings()
   })
 
+  it.each([1, 3, 200])("nor does a write that is %i helpers behind a read which has its answer", async (depth) => {
+    const read = async (tx: Transaction, left: number): Promise<unknown> =>
+      await (left > 0 ? read(tx, left - 1) : tx.get("h/bob"))
+    const transfer = run(async (tx) => {
+      await Promise.all([tx.get("h/bob"), tx.get("h/ann")])
+      void read(tx, depth).then(() => tx.set("h/bob", "1"))
+      await tx.get("h/ann")
+      tx.set("h/ann", "1")
+    })
+    assert.match((await rejection("InvalidRequest", transfer)).message, /"h\/bob".*await/)
+    assert.isEmpty((await store().list({ prefix: "h/" })).entries)
+    expectWarnings()
+  })
+
   it("without such a write it commits with a warning, even if a read fails", async () => {
     await store().set("o/bad", "no JSON")
     const leaked = await run((tx) => {
@@ -151,4 +166,13 @@ it("a store with a tracer names the caller's line too", async () => {
   const kv = await openForTest({ memory: true, log, tracer: (await import("@opentelemetry/api")).trace.getTracer("t") })
   await kv.transaction(() => kv.collection("t/").set("a", 1))
   expectWarnings(/writes "t\/a"/)
+})
+
+it("a store warns of 100 places at most", async () => {
+  const kv = await openForTest({ memory: true, log })
+  for (let line = 0; line < 110; line++) {
+    const write = runInThisContext('(kv) => kv.set("k", "1")', { filename: "places.js", lineOffset: line })
+    await kv.transaction(() => write(kv), patiently)
+  }
+  assert.deepStrictEqual(warnings.map((warning) => Number(/places\.js:(\d+)/.exec(warning)?.[1])), Arr.range(1, 100))
 })

@@ -12,20 +12,46 @@ afterAll(() => fs.rmSync(project, { recursive: true, force: true }))
 
 const programs = pages.flatMap((page) => readPrograms(page).map((code, i) => [page, i + 1, code] as const))
 
-it.each(programs)("%s: program %i prints what its comments say", async (page, number, code) => {
-  const folder = fs.mkdtempSync(path.join(project, `${path.basename(page)}-${number}-`))
+const slipWarning = /a transaction |a write to the collection /
+
+/** Returns what the program has printed, and the warnings about its transactions and lost fields. */
+const runProgram = async (
+  name: string,
+  code: string
+): Promise<Record<"printed" | "warnings", ReadonlyArray<string>>> => {
+  const folder = fs.mkdtempSync(path.join(project, `${name}-`))
   const address = "http://127.0.0.1:11000"
   await using node = code.includes(address) ? await open({ dataDir: `${folder}/node`, http: { port: 0 } }) : null
   const file = path.join(folder, "example.ts")
   fs.writeFileSync(file, code.replaceAll(address, node?.url ?? "").replaceAll('"./data"', `"${folder}/data"`))
 
   const log = vi.spyOn(console, "log").mockReturnValue()
+  const error = vi.spyOn(console, "error")
   const once = vi.spyOn(process, "once").mockReturnThis()
-  onTestFinished(() => [log, once].forEach((spy) => spy.mockRestore()))
+  onTestFinished(() => [log, error, once].forEach((spy) => spy.mockRestore()))
   await import(file)
   // An example that waits for a signal closes its store then.
   for (const [event, listener] of once.mock.calls) if (event === "SIGTERM") listener()
-  assert.deepStrictEqual(log.mock.calls.map((values) => format(...values)), listPromised(code))
+  const printed = log.mock.calls.map((values) => format(...values))
+  // Effect's default logger uses `console.log`.
+  const lines = [...printed, ...error.mock.calls.map((values) => format(...values))]
+  return { printed, warnings: lines.filter((line) => slipWarning.test(line)) }
+}
+
+it.each(programs)("%s: program %i prints what its comments say", async (page, number, code) => {
+  assert.deepStrictEqual(await runProgram(`${path.basename(page)}-${number}`, code), {
+    printed: listPromised(code),
+    warnings: []
+  })
+})
+
+it("the warnings of a program with mistakes are noticed", async () => {
+  const code = `import { open } from "distkv/promises"
+    import { z } from "zod"
+    await using kv = await open({ memory: true })
+    await kv.transaction(() => kv.set("c/k", '{"x":1}'))
+    await kv.collection("c/", z.object({})).update("k", (value) => value)`
+  assert.match((await runProgram("mistakes", code)).warnings.join(), /writes "c\/k".*dropped the stored field "x"/)
 })
 
 it.each(["request", "reply"])("the compare-and-swap gives the true answer if a %s is lost", async (lost) => {

@@ -54,7 +54,9 @@ forEachKind((store) => {
     await run(touch(1000, 1000))
     assert.lengthOf((await store().list({ prefix: "m/" })).entries, 1000)
     for await (const message of store().watch({ prefix: "m/" }, { sinceRevision: revision })) {
-      if (message.type === "Changes") return assert.lengthOf(message.events, 1000)
+      if (message.type !== "Changes") continue
+      const revisions = message.events.map((event) => event.type === "Put" && event.entry.modRevision)
+      return assert.deepStrictEqual(revisions, Array.from({ length: 1000 }, () => message.revision))
     }
     assert.fail("the watch has ended")
   })

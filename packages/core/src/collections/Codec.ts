@@ -5,6 +5,7 @@ import { isByteArray } from "../domain/calls/Realms.ts"
 import { type Checked, invalid } from "../requests/Checks.ts"
 import { checkValue } from "../requests/WriteChecks.ts"
 import { copyValue } from "./Copy.ts"
+import type { Layout } from "./fields/Layout.ts"
 import { writeJson } from "./Json.ts"
 
 /** A stored value that a write replaces. */
@@ -12,6 +13,8 @@ export interface ReplacedValue {
   readonly bytes: Uint8Array
   /** What the function got for it, and may have changed since. It only saves reading the bytes again. */
   readonly output?: unknown
+  /** Where its elements were, each time that the function got it. */
+  readonly layouts?: ReadonlyArray<Layout>
 }
 
 /** What an update has made its value from. */

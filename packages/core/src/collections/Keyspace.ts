@@ -7,6 +7,7 @@ import { invalid } from "../requests/Checks.ts"
 import { type Codec, type Replaced, runCodec } from "./Codec.ts"
 import type { CollectionEntry, CollectionRange } from "./CollectionCalls.ts"
 import { DecodeFailed } from "./DecodeFailed.ts"
+import { captureLayout, type Layout } from "./fields/Layout.ts"
 import type { UnknownFields } from "./UnknownFields.ts"
 
 /** The field in which a collection of either API has its `Keyspace`, for transactions. A spread copies it. */
@@ -53,9 +54,14 @@ export class Keyspace<A, In> {
     const { codec, unknownFields } = this
     const encode = (given: In): Effect.Effect<Uint8Array, string> =>
       unknownFields !== null && replaced !== undefined && "bytes" in replaced
-        ? Effect.flatMapEager(codec.encode(given, replaced), (next) => unknownFields.carryOver(replaced, next))
+        ? unknownFields.encode(given, replaced)
         : codec.encode(given, replaced)
     return this.nameKey(key, runCodec(encode, value))
+  }
+
+  /** Call it before a function gets a value that it may replace. */
+  captureLayouts(value: A): ReadonlyArray<Layout> {
+    return this.unknownFields === null ? [] : [captureLayout(value)]
   }
 
   /** Call it after the write of a value that has replaced another. */

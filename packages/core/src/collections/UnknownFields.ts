@@ -7,6 +7,7 @@
 import { Effect } from "effect"
 import type { Codec, ReplacedValue } from "./Codec.ts"
 import { type Differences, findDifferences, hasAllFields, isCovered, listMissing } from "./fields/Differences.ts"
+import { captureLayout, type Layouts } from "./fields/Layout.ts"
 import { type LossCause, Losses } from "./fields/Losses.ts"
 import { Places } from "./fields/Places.ts"
 import {
@@ -40,27 +41,39 @@ interface Comparison extends Omit<Differences, "hidden"> {
   readonly view: unknown
   readonly after: unknown
   readonly unknown: ReadonlyArray<Field>
+  /** The missing fields that may be unknown. */
+  readonly untried: ReadonlyArray<Field>
   readonly missing: ReadonlyArray<Field>
   readonly places: Places
 }
 
-const compare = Effect.fnUntracedEager(function*(before: Subject, after: unknown): Effect.fn.Return<Comparison> {
+const compare = Effect.fnUntracedEager(function*(
+  before: Subject,
+  after: unknown,
+  layouts: Layouts
+): Effect.fn.Return<Comparison> {
   const { json } = before
   const [root, view] = [{ path: [], value: json }, yield* before.show([])]
   const found: Differences = { hidden: [], altered: [], longNumbers: [] }
   findDifferences(root, view, after, found)
   const unknown = new Set<Field>()
+  const undecided = new Set<string>()
   while (found.hidden.length > 0) {
     const hidden = found.hidden.splice(0)
-    for (const field of yield* selectIgnored(before, hidden, () => trialValue)) unknown.add(field)
+    const selection = yield* selectIgnored(before, hidden, () => trialValue)
+    for (const field of selection.ignored) unknown.add(field)
+    for (const { path } of selection.untried) undecided.add(toPattern(path))
     // A field that the schema renames may have unknown fields of its own.
     for (const field of hidden) {
       if (!unknown.has(field)) findDifferences(field, undefined, undefined, { ...found, altered: [] })
     }
   }
   const known = withFields(json, Array.from(unknown, ({ path }) => ({ path, value: undefined })))
-  const places = new Places({ json, known, view, reordered: yield* findReordered(before, view) }, after)
-  return { ...found, before, view, after, places, unknown: [...unknown], missing: listMissing([root], [after]) }
+  const missing = listMissing([root], [after])
+  const untried = undecided.size === 0 ? [] : missing.filter(({ path }) => undecided.has(toPattern(path)))
+  const reordered = yield* findReordered(before, view, [...unknown, ...found.altered, ...found.longNumbers, ...missing])
+  const places = new Places({ json, known, view, reordered }, after, layouts)
+  return { ...found, before, view, after, places, unknown: [...unknown], untried, missing }
 })
 
 /** One field of each pattern for which the new value may have `expected(path)`, and which no warning has named. */
@@ -104,17 +117,18 @@ const noteOverwritten = Effect.fnUntracedEager(function*<A, In>(
 /** The fields to restore, at their places in the new value. It notes the others as lost. */
 const placeFields = <A, In>(
   { keeps, losses }: UnknownFields<A, In>,
-  { after, longNumbers, places, unknown }: Comparison
+  { after, longNumbers, places, unknown, untried }: Comparison
 ): ReadonlyArray<Field> => {
   const place = ({ path, value }: Field, unwritten: unknown, cause: LossCause): ReadonlyArray<Field> => {
     const found = places.find(path)
     if (found === "removed" || (found !== "unmatched" && readAt(after, found) !== unwritten)) return []
-    if (keeps && found !== "unmatched") return [{ path: found, value }]
+    if (keeps && cause !== "untried" && found !== "unmatched") return [{ path: found, value }]
     losses.note(cause, path)
     return []
   }
   return [
     ...unknown.flatMap((field) => place(field, undefined, keeps ? "unmatched" : "withoutOption")),
+    ...untried.flatMap((field) => place(field, undefined, "untried")),
     ...longNumbers.flatMap((field) => place(field, Number(toCanonical(field.value)), "rounded"))
   ]
 }
@@ -123,17 +137,21 @@ const placeFields = <A, In>(
 const restore = Effect.fnUntracedEager(function*<A, In>(
   owner: UnknownFields<A, In>,
   stored: unknown,
-  after: unknown
+  after: unknown,
+  layouts: Layouts
 ): Effect.fn.Return<Uint8Array | null> {
   const before = yield* readSubject(owner.codec, stored)
   if (before === null) return null
-  const comparison = yield* compare(before, after)
+  const comparison = yield* compare(before, after, layouts)
   const placed = placeFields(owner, comparison)
   yield* noteOverwritten(owner, comparison)
   const next = placed.length === 0 ? null : yield* readSubject(owner.codec, after)
-  const harmless = next === null ? [] : yield* selectIgnored(next, placed, ({ value }) => value)
+  const { ignored: harmless, untried } = next === null
+    ? { ignored: [], untried: [] }
+    : yield* selectIgnored(next, placed, ({ value }) => value)
   // Fields that make no difference one by one may still make one together.
   const kept = new Set(next === null || harmless === placed || (yield* ignores(next, harmless)) ? harmless : [])
+  for (const { path } of untried) owner.losses.note("untried", path)
   for (const field of placed) if (!kept.has(field)) owner.losses.note("conflicting", field.path)
   return kept.size === 0 ? null : toBytes(withFields(after, [...kept]))
 })
@@ -150,14 +168,24 @@ export class UnknownFields<A, In> {
     this.losses = new Losses(store, prefix)
   }
 
-  /** The bytes to store when `next` replaces a value. Returns an `Exit` if the codec does. */
-  carryOver({ bytes, output }: ReplacedValue, next: Uint8Array): Effect.Effect<Uint8Array> {
+  /** The bytes to store when `value` replaces another. Returns an `Exit` if the codec does. */
+  encode(value: In, replaced: ReplacedValue): Effect.Effect<Uint8Array, string> {
+    const given = replaced.layouts ?? []
+    // The caller may change its value while the codec waits.
+    const written = captureLayout(given.some(({ size }) => size > 0) ? value : null)
+    return Effect.flatMapEager(
+      this.codec.encode(value, replaced),
+      (next) => this.carryOver(replaced, next, { given, written })
+    )
+  }
+
+  private carryOver({ bytes, output }: ReplacedValue, next: Uint8Array, layouts: Layouts): Effect.Effect<Uint8Array> {
     if (!this.keeps && !this.losses.hasRoom) return Effect.succeed(next)
     const [before, after] = [parseStored(bytes), parseStored(next)]
     // Most writes drop no field, and change only what the function has seen as it is stored. They need no trial.
     if (before === undefined || (hasAllFields(before, after) && isCovered(before, after, output))) {
       return Effect.succeed(next)
     }
-    return Effect.mapEager(restore(this, before, after), (restored) => restored ?? next)
+    return Effect.mapEager(restore(this, before, after, layouts), (restored) => restored ?? next)
   }
 }

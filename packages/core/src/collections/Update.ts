@@ -66,7 +66,10 @@ const takeStep = <A, In>(
   const bytes = entry.value
   return makeStep(
     bytes,
-    Effect.flatMapEager(keys.decode(owned(entry)), ({ value }) => change(value, { bytes, output: value }))
+    Effect.flatMapEager(
+      keys.decode(owned(entry)),
+      ({ value }) => change(value, { bytes, output: value, layouts: keys.captureLayouts(value) })
+    )
   )
 }
 

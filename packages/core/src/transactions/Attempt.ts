@@ -4,6 +4,7 @@
  * Each method takes effect when it is called, not when its Effect runs. So a read sees exactly the writes before it.
  */
 import { Effect, Exit } from "effect"
+import type { Layout } from "../collections/fields/Layout.ts"
 import type { DeleteOptions, ListResult } from "../DistKv.ts"
 import { type Compacted, CompareFailed, InvalidRequest, type ReadError } from "../DistKvError.ts"
 import { capture } from "../domain/calls/Capture.ts"
@@ -15,7 +16,7 @@ import { checkOptions, refuse } from "../recipes/Arguments.ts"
 import { attachNames, checkSetAttachment } from "../requests/AttachChecks.ts"
 import { type Checked, checkRevision, invalid, keyOf } from "../requests/Checks.ts"
 import { checkGuard, checkOperation } from "../requests/TxnChecks.ts"
-import { owned } from "../requests/Values.ts"
+import { isSameBytes, owned } from "../requests/Values.ts"
 import { checkValue } from "../requests/WriteChecks.ts"
 import { type DeleteOp, Guard, type SetOp } from "../Txn.ts"
 import type { Deadline } from "./Deadline.ts"
@@ -46,7 +47,8 @@ export class Attempt {
   /** The caller's own guards. */
   readonly guards: Array<Guard> = []
   /** The value that the function last got for each key, unless it has deleted the key since. */
-  readonly shown: Map<string, { readonly bytes: Uint8Array; output?: unknown }> = new Map()
+  readonly shown: Map<string, { readonly bytes: Uint8Array; readonly layouts: Array<Layout>; output?: unknown }> =
+    new Map()
   /** The collections that it has written to. */
   readonly collections: Set<{ readonly warnOfDroppedField: () => Effect.Effect<void> }> = new Set()
   isOver = false
@@ -132,7 +134,9 @@ export class Attempt {
   }
 
   private show(entry: Entry): Entry {
-    if (!this.reads.hasTooManyEntries) this.shown.set(entry.key, { bytes: entry.value })
+    const earlier = this.shown.get(entry.key)
+    const layouts = earlier !== undefined && isSameBytes(earlier.bytes, entry.value) ? earlier.layouts : []
+    if (!this.reads.hasTooManyEntries) this.shown.set(entry.key, { bytes: entry.value, layouts })
     return owned(entry)
   }
 

@@ -65,7 +65,9 @@ export class AttemptCollection<A, In> {
 
   private show(entry: CollectionEntry<A>): CollectionEntry<A> {
     const shown = this.attempt.shown.get(this.keys.toFull(entry.key))
-    if (shown !== undefined) shown.output = entry.value
+    if (shown === undefined) return entry
+    shown.output = entry.value
+    shown.layouts.push(...this.keys.captureLayouts(entry.value))
     return entry
   }
 }

@@ -90,14 +90,14 @@ const change = (random: Prng, part: Part, spreads: boolean): Part => {
 interface Placed {
   readonly part: Part
   readonly path: string
-  /** The outermost element that it lies in, as the old schema reads it. */
-  readonly element: string
+  /** The outermost element that it lies in. */
+  readonly element: Part | undefined
 }
 
-const flatten = (part: Part, path = "", element = ""): ReadonlyArray<Placed> => [
+const flatten = (part: Part, path = "", element?: Part): ReadonlyArray<Placed> => [
   { part, path, element },
   ...part.main ? flatten(part.main, `${path}main.`, element) : [],
-  ...part.parts?.flatMap((one) => flatten(one, `${path}parts.N.`, element || JSON.stringify(withoutMarks(one)))) ?? []
+  ...part.parts?.flatMap((one) => flatten(one, `${path}parts.N.`, element ?? one)) ?? []
 ]
 
 interface Case {
@@ -123,9 +123,10 @@ const expectKeptOrNamed = (
   const warned = log.filter((line) => line.includes(`"${prefix}"`)).join().replace(/\.\d+\./g, ".N.")
   const older = new Map(flatten(before).map((placed) => [placed.part.id, placed]))
   const newer = flatten(after)
-  for (const { element, part, path } of newer) {
+  const written = flatten(update(before))
+  for (const [index, { part, path }] of newer.entries()) {
     const old = older.get(Math.abs(part.id))
-    if (part.mark !== undefined || (mustKeep && element === old?.element)) {
+    if (part.mark !== undefined || (mustKeep && written[index]!.element === old?.element)) {
       assert.strictEqual(part.mark, old?.part.mark, prefix + path)
     } else if (old?.part.mark !== undefined) assert.include(warned, `"${path}mark"`, prefix)
   }
@@ -165,3 +166,62 @@ describe.each([true, undefined])("with keepUnknownFields: %s, no field moves or 
     )
   })
 })
+
+/** An element of a function's result. Equal ids are common here, so only this record tells where it comes from. */
+interface Traced {
+  readonly part: Part
+  readonly from?: number
+  readonly isUntouched?: boolean
+}
+
+const changeSmall = (random: Prng, given: Array<Part>): ReadonlyArray<Traced> => {
+  const traced = given.flatMap((part, from): ReadonlyArray<Traced> => {
+    if (random.chance(0.15)) return []
+    if (random.chance(0.4)) return [{ part, from, isUntouched: true }]
+    return [{ part: Object.assign(random.chance(0.3) ? part : { ...part }, { id: random.int(0, 2) }), from }]
+  })
+  if (random.chance(0.4)) traced.splice(random.int(0, traced.length), 0, { part: { id: random.int(0, 2) } })
+  const result = random.chance(0.3) ? random.shuffle(traced) : traced
+  given.splice(0, given.length, ...result.map(({ part }) => part))
+  return result
+}
+
+it.each(Object.entries(standardSchemas))(
+  "no field moves between elements with few values, with %s",
+  async (_, make) => {
+    const log: Array<string> = []
+    await using kv = await open({ memory: true, logLevel: "warn", log: ({ message }) => void log.push(message) })
+    const schema = make(false) as StandardSchema<Part, Part>
+    for (const [seed, { prefix }] of cases.entries()) {
+      const random = makePrng(seed)
+      const before = Arr.makeBy(random.int(1, 4), (mark) => ({ id: random.int(0, 2), mark }))
+      const older = kv.collection(prefix, schema, { keepUnknownFields: true })
+      let [given, traced]: [ReadonlyArray<Part>, ReadonlyArray<Traced>] = [[], []]
+      const update = (value: Part): Part => {
+        given = [...value.parts!]
+        traced = changeSmall(random, value.parts as Array<Part>)
+        return value
+      }
+      await kv.set(older.key("k"), JSON.stringify({ id: 0, parts: before }))
+      await (seed % 2 === 0 ? older.update("k", update) : kv.transaction(async (tx) => {
+        tx.collection(older).set("k", update((await tx.collection(older).get("k"))!))
+      }))
+      const after = (await kv.collection<Part>(prefix).get("k"))!.parts!
+      assert.deepStrictEqual(after.map(({ id }) => id), traced.map(({ part }) => part.id), prefix)
+      const showsMove = after.length < before.length ||
+        traced.some(({ part }, i) => given.includes(part) && given[i] !== part)
+      // Nothing can tell such an object from a copy of the element whose place it takes.
+      const passesAsCopy = (i: number): boolean => !showsMove && after[i]?.mark === i && after[i].id === before[i]!.id
+      for (const [i, { from, isUntouched }] of traced.entries()) {
+        const { mark } = after[i]!
+        if (isUntouched || (mark !== undefined && !passesAsCopy(i))) assert.strictEqual(mark, from, prefix)
+        else if (mark === undefined && from !== undefined && !passesAsCopy(from)) {
+          assert.include(
+            log.join(),
+            `"${prefix}"`
+          )
+        }
+      }
+    }
+  }
+)

@@ -43,7 +43,7 @@ export const findDifferences = (field: Field, view: unknown, after: unknown, fou
   const isAlike = isArray
     ? Array.isArray(view) && view.length === value.length
     : isPlainObject(value) && isPlainObject(view)
-  if (!isAlike && value !== view && value !== null) found.altered.push(field)
+  if (!isAlike && value !== view) found.altered.push(field)
   // An object that has become a Map or an array shows its fields in another way.
   const mayHide = !isArray && !Array.isArray(view)
   for (const step of listSteps(value)) {

@@ -8,8 +8,11 @@ const notKnown = "which its schema does not know"
 const texts = {
   withoutOption: (fields: string): string => `dropped ${fields}, ${notKnown}`,
   unmatched: (fields: string): string =>
-    `dropped ${fields}, ${notKnown}. keepUnknownFields cannot keep those of a changed element, or of equal ` +
-    "elements in a changed array. Let the schema pass unknown fields on, as z.looseObject does",
+    `dropped ${fields}, ${notKnown}. keepUnknownFields cannot keep those of a changed element, or of a copy ` +
+    "that may have moved. Let the schema pass unknown fields on, as z.looseObject does",
+  untried: (fields: string): string =>
+    `dropped ${fields}, which its schema may not know. The value has too many fields to try each. Split it into ` +
+    "several keys, or let the schema pass unknown fields on",
   conflicting: (fields: string): string =>
     `dropped ${fields}, which keepUnknownFields cannot keep, because the new value would then read differently`,
   omitted: (fields: string): string =>

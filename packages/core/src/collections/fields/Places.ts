@@ -1,14 +1,8 @@
-/**
- * Finds where a part of a stored value is in the value that replaces it.
- *
- * Invariant (I250): an element of an array is matched only with one that reads the same, and with one at most. So a
- * kept field never moves to another element.
- */
+/** Finds where a part of a stored value is in the value that replaces it. */
 import { isPlainObject } from "../Json.ts"
+import { findGivenIndexes, type Layouts } from "./Layout.ts"
+import { type Absence, matchElements } from "./Matching.ts"
 import { type Path, readAt, readField, toCanonical, toPattern } from "./StoredJson.ts"
-
-/** The write has `removed` the object or element. It is `unmatched` if it may live on as a changed element. */
-type Absence = "removed" | "unmatched"
 
 /** The forms of the stored value. */
 export interface Stored {
@@ -20,38 +14,16 @@ export interface Stored {
   readonly reordered: ReadonlySet<string>
 }
 
-/** The new index of each stored element. Elements that read the same have the same text in `before` and `after`. */
-const matchElements = (
-  stored: ReadonlyArray<unknown>,
-  before: ReadonlyArray<string>,
-  after: ReadonlyArray<string>
-): ReadonlyArray<number | Absence> => {
-  if (before.length === after.length && before.every((text, i) => text === after[i])) return [...before.keys()]
-  const older = Map.groupBy(before.keys(), (i) => before[i]!)
-  const newer = Map.groupBy(after.keys(), (i) => after[i]!)
-  const hasNew = [...newer].some(([text, indexes]) => indexes.length > (older.get(text)?.length ?? 0))
-  const places: Array<number | Absence> = before.map(() => hasNew ? "unmatched" : "removed")
-  for (const [text, to] of newer) {
-    const from = older.get(text) ?? []
-    const isAmbiguous = from.length > 1 && new Set(from.map((i) => toCanonical(stored[i], "exact"))).size > 1
-    from.forEach((index, nth) => {
-      if (isAmbiguous) places[index] = "unmatched"
-      else if (to.length <= from.length) places[index] = to[nth] ?? places[index]!
-      // The write has added an equal element, which must not get a copy of the fields.
-      else if (after[index] === text) places[index] = index
-    })
-  }
-  return places
-}
-
 export class Places {
   private readonly stored: Stored
   private readonly after: unknown
+  private readonly layouts: Layouts
   private readonly matches = new Map<unknown, ReadonlyArray<number | Absence>>()
 
-  constructor(stored: Stored, after: unknown) {
+  constructor(stored: Stored, after: unknown, layouts: Layouts) {
     this.stored = stored
     this.after = after
+    this.layouts = layouts
   }
 
   /** The path in the new value. Its parent exists there. */
@@ -63,7 +35,7 @@ export class Places {
         if (!isPlainObject(parent)) return "removed"
         found.push(step)
       } else {
-        const index = Array.isArray(parent) ? this.match(path.slice(0, found.length), parent)[step]! : "removed"
+        const index = Array.isArray(parent) ? this.match(path.slice(0, found.length), found, parent)[step]! : "removed"
         if (typeof index === "string") return index
         found.push(index)
       }
@@ -72,7 +44,7 @@ export class Places {
     return found
   }
 
-  private match(path: Path, after: ReadonlyArray<unknown>): ReadonlyArray<number | Absence> {
+  private match(path: Path, newPath: Path, after: ReadonlyArray<unknown>): ReadonlyArray<number | Absence> {
     const elements = readAt(this.stored.json, path) as ReadonlyArray<unknown>
     let places = this.matches.get(elements)
     if (places !== undefined) return places
@@ -81,9 +53,30 @@ export class Places {
     const before = this.hasView(path) ? toTexts(readAt(this.stored.view, path)) : known
     // The function may hand an element back as it was read, or convert it back to the schema's input.
     const readings = new Map(known.map((text, i) => [text, before[i]!]))
-    places = matchElements(elements, before, toTexts(after).map((text) => readings.get(text) ?? text))
+    const given = findGivenIndexes(this.layouts, path, newPath)
+    places = matchElements({
+      stored: elements,
+      before,
+      after: toTexts(after).map((text) => readings.get(text) ?? text),
+      origins: given.length === after.length ? this.toStoredIndexes(path, given, known) : []
+    })
     this.matches.set(elements, places)
     return places
+  }
+
+  /** If the schema sorts or filters an array, a given element stems from the only stored one that equals it. */
+  private toStoredIndexes(
+    path: Path,
+    given: ReadonlyArray<number | undefined>,
+    known: ReadonlyArray<string>
+  ): ReadonlyArray<number | undefined> {
+    if (this.hasView(path)) return given
+    if (path.length > 0 && !this.hasView(path.slice(0, -1))) return []
+    const [seen, byText] = [readAt(this.stored.view, path), Map.groupBy(known.keys(), (i) => known[i]!)]
+    return given.map((index) => {
+      const equal = index === undefined ? undefined : byText.get(toCanonical(readField(seen, index)))
+      return equal?.length === 1 ? equal[0] : undefined
+    })
   }
 
   /** True if this array, and each one above it, has its elements at the same indexes in the view. */

@@ -1,5 +1,5 @@
 /** A Standard Schema does not list its fields. So these functions let it read altered copies of a value. */
-import { Effect, Option } from "effect"
+import { Array as Arr, Effect, Option } from "effect"
 import { type Codec, runCodec } from "../Codec.ts"
 import { listAlteredElements } from "./Differences.ts"
 import { type Field, listSteps, type Path, readAt, toBytes, toCanonical, toPattern, withFields } from "./StoredJson.ts"
@@ -11,6 +11,12 @@ export const trialValue: unknown = [{ [trialText]: [] }, 0]
 
 /** Each trial reads the whole value. So one field of many elements is tried in all of them at once. */
 const maxSingleTrials = 8
+
+/** A search ends after this many trials, so that its cost grows only with the size of the value. */
+const maxTrials = 128
+
+/** A group that fails its trial is split into this many parts at most. */
+const maxParts = 8
 
 /** One value, and how the schema reads it. */
 export interface Subject {
@@ -52,28 +58,54 @@ export const ignores = ({ tryOut }: Subject, fields: ReadonlyArray<Field>): Effe
         : Effect.succeed(result === "same")
   )
 
+/** Splits by the last name first, because the values of a record share a schema. One pattern is not split. */
+const split = (fields: ReadonlyArray<Field>, pathOf: (field: Field) => Path): ReadonlyArray<ReadonlyArray<Field>> => {
+  const byName = Map.groupBy(fields, (field) => toPattern(pathOf(field).slice(-1)))
+  const groups = byName.size > 1 ? byName : Map.groupBy(fields, (field) => toPattern(pathOf(field)))
+  return Arr.split(groups.values(), maxParts).map((part) => part.flat())
+}
+
+interface Selection {
+  readonly ignored: ReadonlyArray<Field>
+  /** The fields for which no trial was left. */
+  readonly untried: ReadonlyArray<Field>
+}
+
 /** Those of the fields that make no difference to how the value reads, if they are set to `choose(field)`. */
 export const selectIgnored = Effect.fnUntracedEager(function*(
   subject: Subject,
   fields: ReadonlyArray<Field>,
   choose: (field: Field) => unknown
-): Effect.fn.Return<ReadonlyArray<Field>> {
-  const areIgnored = (some: ReadonlyArray<Field>): Effect.Effect<boolean> =>
-    ignores(subject, some.map((field) => ({ ...field, value: choose(field) })))
-  if (fields.length === 0 || (yield* areIgnored(fields))) return fields
+): Effect.fn.Return<Selection> {
   const ignored: Array<ReadonlyArray<Field>> = []
-  for (const group of Map.groupBy(fields, ({ path }) => toPattern(path)).values()) {
-    if (group.length < fields.length && (yield* areIgnored(group))) ignored.push(group)
-    else if (group.length > 1 && group.length <= maxSingleTrials) {
-      for (const field of group) if (yield* areIgnored([field])) ignored.push([field])
+  const untried: Array<ReadonlyArray<Field>> = []
+  const queue = fields.length === 0 ? [] : [fields]
+  for (const [trials, group] of queue.entries()) {
+    if (trials >= maxTrials) untried.push(group)
+    else if (yield* ignores(subject, group.map((field) => ({ ...field, value: choose(field) })))) ignored.push(group)
+    else if (group.length > 1) {
+      const parts = split(group, ({ path }) => path)
+      if (parts.length > 1) queue.push(...parts)
+      else if (group.length <= maxSingleTrials) queue.push(...group.map((field) => [field]))
+      else untried.push(group)
     }
   }
-  return ignored.flat()
+  return { ignored: ignored.length === 1 ? ignored[0]! : ignored.flat(), untried: untried.flat() }
+})
+
+/** True if the schema converts this part as `Boolean` does, for which nonsense is as true as 1. */
+const coercesToBoolean = Effect.fnUntracedEager(function*({ show }: Subject, path: Path): Effect.fn.Return<boolean> {
+  for (const value of [trialText, 0, ""]) {
+    if (readAt(yield* show([{ path, value }]), path) !== Boolean(value)) return false
+  }
+  return true
 })
 
 /** True if the schema reads this part as it reads nonsense. A transformation, such as `trim`, does not. */
-export const fallsBack = Effect.fnUntracedEager(function*({ tryOut }: Subject, path: Path): Effect.fn.Return<boolean> {
-  for (const value of [trialValue, trialText]) if ((yield* tryOut([{ path, value }])) === "same") return true
+export const fallsBack = Effect.fnUntracedEager(function*(subject: Subject, path: Path): Effect.fn.Return<boolean> {
+  for (const value of [trialValue, trialText]) {
+    if ((yield* subject.tryOut([{ path, value }])) === "same") return !(yield* coercesToBoolean(subject, path))
+  }
   return false
 })
 
@@ -91,23 +123,43 @@ export const isLoose = Effect.fnUntracedEager(function*(subject: Subject, path: 
   return (yield* subject.tryOut(all)) === "refused"
 })
 
+const toArrayPath = ({ path }: Field): Path => path.slice(0, -1)
+
+const listArraysAbove = ({ path }: Field): ReadonlyArray<Path> =>
+  path.flatMap((step, depth) => typeof step === "number" ? [path.slice(0, depth)] : [])
+
 /**
  * The patterns of the arrays whose view does not tell how each stored element reads, for example because the schema
  * sorts them. For each bit of an index, the elements that have it are replaced by their views. If an element has
  * moved, one of those trials reads differently.
+ *
+ * Only the arrays above the fields `atStake` are tried. One for which no trial is left counts as reordered.
  */
 export const findReordered = Effect.fnUntracedEager(function*(
   { json, tryOut }: Subject,
-  view: unknown
+  view: unknown,
+  atStake: ReadonlyArray<Field>
 ): Effect.fn.Return<ReadonlySet<string>> {
   const reordered = new Set<string>()
+  const wanted = new Set(atStake.flatMap(listArraysAbove).map(toPattern))
+  if (wanted.size === 0) return reordered
   const altered = listAlteredElements({ path: [], value: json }, view)
-  for (const [pattern, elements] of Map.groupBy(altered, ({ path }) => toPattern(path.slice(0, -1)))) {
-    for (let bit = 1; !reordered.has(pattern); bit *= 2) {
+    .filter((element) => wanted.has(toPattern(toArrayPath(element))))
+  let trials = 0
+  const areInPlace = Effect.fnUntracedEager(function*(elements: ReadonlyArray<Field>): Effect.fn.Return<boolean> {
+    for (let bit = 1;; bit *= 2) {
       const some = elements.filter(({ path }) => ((Number(path.at(-1)) + 1) & bit) !== 0)
-      if (some.length === 0) break
-      if ((yield* tryOut(some)) !== "same") reordered.add(pattern)
+      if (some.length === 0) return true
+      if (++trials > maxTrials || (yield* tryOut(some)) !== "same") return false
     }
+  })
+  // The view of an element would hide the trial of an array within it, so each level has its own trials.
+  const queue: Array<ReadonlyArray<Field>> = [...Map.groupBy(altered, (one) => listArraysAbove(one).length).values()]
+  for (const elements of queue) {
+    if (yield* areInPlace(elements)) continue
+    const parts = trials < maxTrials ? split(elements, toArrayPath) : []
+    if (parts.length > 1) queue.push(...parts)
+    else for (const element of elements) reordered.add(toPattern(toArrayPath(element)))
   }
   return reordered
 })

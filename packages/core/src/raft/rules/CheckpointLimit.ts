@@ -29,8 +29,9 @@ export const nextLimit = (limit: number, timing: CheckpointTiming, longestMs: nu
   const load = Math.max(waitMs / targetMs, ms / (longestMs + allowanceMs))
   // If a tiny checkpoint takes long, the disk has stalled, which says nothing about its speed.
   if (limit === Number.POSITIVE_INFINITY && (load <= 1 || size < minSize)) return limit
-  // Without a wait, the log may just have been idle. Then only the duration can show that more would fit.
-  const fitting = load > 0.5 ? size / load : Math.max(limit, size * targetMs / Math.max(ms, 1))
+  // The log may have been idle for some or all of the time. So only the duration can show that more would fit.
+  const proven = Math.max(limit, size * targetMs / Math.max(ms, 1))
+  const fitting = load > 0.5 ? Math.min(size / load, proven) : proven
   // It grows in steps, because many volumes let a short burst pass at full speed.
   const next = Math.max(minSize, Math.min(fitting, Math.max(limit, 2 * size)))
   return next > maxSize ? Number.POSITIVE_INFINITY : next

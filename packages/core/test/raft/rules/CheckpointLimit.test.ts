@@ -13,6 +13,7 @@ describe("the limit of checkpoints", () => {
     ["begins when the log has waited", none, { size: 240, ms: 2000, waitMs: 2000 }, 60],
     ["begins when a checkpoint is very long", none, { size: 2400, ms: 20_000, waitMs: 0 }, 1200],
     ["does not grow because the log was idle", 60, { size: 60, ms: 500, waitMs: 0 }, 60],
+    ["does not grow because the log was idle for half of it", 55, { size: 103, ms: 1000, waitMs: 450 }, 55],
     ["outlasts a small checkpoint", 60, { size: 2, ms: 50, waitMs: 0 }, 60],
     ["at most doubles", 60, { size: 60, ms: 0, waitMs: 0 }, 120],
     ["has a minimum", 60, { size: 60, ms: 25_000, waitMs: 25_000 }, 32],

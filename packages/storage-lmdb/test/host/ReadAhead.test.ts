@@ -19,7 +19,7 @@ const openLargeFile = () => {
   vi.spyOn(performance, "now").mockImplementation(() => kernel.now)
   const setReadAhead = (isOn: boolean): void => void (kernel.readsAhead = isOn)
   const findMap = () => ({ bytes: ++kernel.lookUps * 2048 * MiB, setReadAhead })
-  const readAhead = new ReadAhead({ memoryBytes: 1024 * MiB, findMap, warn: assert.fail })
+  const readAhead = new ReadAhead({ memoryBytes: 1024 * MiB, findMap, warn: (message) => assert.fail(message) })
   readAhead.resize(600 * MiB)
   /** A miss brings three rows, or with read-ahead `neighbours`. */
   function* readRows(count: number, neighbours: number): Generator<typeof row> {

@@ -54,7 +54,7 @@ it("such a list is of one revision, although its first key changes meanwhile", (
   const [page, written] = callCalmly(startCold(), (kv) =>
     Effect.all([
       kv.list({ prefix: "users/", limit: 1000, ...patient }),
-      Effect.delay(kv.set(keys[0]!, "new"), 1000)
+      Effect.delay(kv.set(keys[0], "new"), 1000)
     ], { concurrency: 2 }))
   assert.deepStrictEqual([page.revision, page.entries[0]!.modRevision], [written.revision, written.revision])
 })

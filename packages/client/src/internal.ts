@@ -2,9 +2,9 @@
  * `@distkv/client/internal`: for the server and its command line, and closed to users. It has the encoding of calls,
  * results and failures over HTTP, and the parts of the client's connections.
  */
-export type { NodeDetails } from "./calls/Call.ts"
+export type { Call, NodeDetails } from "./calls/Call.ts"
 export type { Channel } from "./calls/Channel.ts"
-export { onlyReads } from "./calls/Kinds.ts"
+export { findLoadGroup, onlyReads } from "./calls/Kinds.ts"
 export type { NodeRole } from "./calls/Link.ts"
 export { checkCall, checkEntries } from "./calls/Rows.ts"
 export { certificatesIn, decodeFileText, parseKeyPair, pemText } from "./connections/Certificates.ts"

@@ -104,7 +104,7 @@ export class DeadlineExceeded extends Schema.TaggedError<DeadlineExceeded>()("De
   readonly applied: Applied = "no"
 }
 
-/** A bounded queue is full. Try again after `retryAfterMs` milliseconds. */
+/** A queue is full, or too long for the call to end in time. Try again after `retryAfterMs` milliseconds. */
 export class Overloaded extends Schema.TaggedError<Overloaded>()("Overloaded", {
   retryAfterMs: Schema.Int,
   ...detail

@@ -22,3 +22,17 @@ export const findKind = (call: Call): CallKind => {
 export const needsLeader = ({ name, options }: Call): boolean =>
   name !== "status" && name !== "metrics" &&
   !(options !== undefined && "consistency" in options && options.consistency === "stale")
+
+/** Calls of about the same cost. An excess of one group gets only that group refused. */
+export type LoadGroup = "get" | "getMany" | "list" | "set" | "setMany" | "txn"
+
+const isSet = (op: Op): boolean => "set" in op
+
+/** Undefined for calls that are never shed. They may keep or release a lock or a ticket, for which others wait. */
+export const findLoadGroup = (call: Call): LoadGroup | undefined => {
+  const { name } = call
+  if (name === "get" || name === "set" || name === "list" || name === "getMany" || name === "setMany") return name
+  if (name !== "txn") return undefined
+  const [txn] = call.args
+  return txn.then?.some(isSet) || txn.else?.some(isSet) ? name : onlyReads(txn) ? "getMany" : undefined
+}

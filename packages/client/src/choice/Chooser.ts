@@ -3,7 +3,7 @@
  *
  * A call goes to the best node, the leader if it is known. A node that is late is probed. If it is silent, has no
  * leader, or has used its share of the deadline, another node is asked too, and the first answer counts. Slow is not
- * dead, so the earlier attempt stays open.
+ * dead, so the earlier attempt stays open. A node that is busy with this client's own excess keeps its calls.
  *
  * Invariants:
  *
@@ -22,6 +22,7 @@ import { Nodes, unfit } from "./Nodes.ts"
 import { type AttemptEvents, NodeAttempt, Pending } from "./Pending.ts"
 import { couldOvertake, findNext, hasGrace, isHopeful, isRefused, isWorthSending } from "./Rules.ts"
 import { type OpenSession, Sessions } from "./Sessions.ts"
+import { isShed, Shedding, tooLate } from "./Shedding.ts"
 import { isUnauthorized, judge, leavesDoubt, rejectsNumber } from "./Verdicts.ts"
 
 /** One sweep watches all deadlines. It runs only while there is work. */
@@ -40,6 +41,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   readonly #credentials: Credentials
   readonly #nodes: Nodes<L>
   readonly #sessions: Sessions<L>
+  readonly #shedding: Shedding<L>
   readonly #calls = new Set<Pending<L>>()
   /** The calls that wait for news of a node. */
   readonly #waiting = new Set<Pending<L>>()
@@ -63,6 +65,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   ) {
     this.#credentials = credentials
     this.#timers = timers
+    this.#shedding = new Shedding(timers)
     this.#sessions = new Sessions(openSession, {
       meetsOtherCluster,
       now: () => timers.now(),
@@ -93,6 +96,10 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
       this.#finish(call, new Shutdown(), undefined)
       return call
     }
+    if (!this.#shedding.admit(call, now)) {
+      this.#shedding.refusals.add(() => this.#finish(call, tooLate, undefined))
+      return call
+    }
     if (this.#started++ === 0) this.#nodes.begin(now)
     this.#calls.add(call)
     call.generation = this.#credentials.generation
@@ -107,6 +114,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   cancel(call: Pending<L>): void {
     if (call.isOver) return
     call.isOver = true
+    call.backlog?.leave(call.backlogNumber, call.wasServed)
     this.#calls.delete(call)
     this.#waiting.delete(call)
     for (const attempt of call.attempts.splice(0)) attempt.giveUp()
@@ -124,12 +132,13 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   close(): void {
     this.#isClosed = true
     for (const call of this.#calls) this.#finish(call, new Shutdown(), undefined)
+    this.#shedding.refusals.flush()
     this.#nodes.close()
   }
 
   succeeded(attempt: NodeAttempt<L>, result: unknown): void {
     const { call } = attempt
-    this.#wasServed = true
+    this.#wasServed = call.wasServed = attempt.node.hasServed = true
     attempt.end()
     for (const other of call.attempts) {
       if (other.startedAt >= attempt.startedAt) continue
@@ -153,7 +162,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     }
     const verdict = judge(failure, node.failure === failure)
     if (verdict === "final" && !call.job.asksAll) {
-      this.#wasServed = true
+      this.#wasServed = call.wasServed = node.hasServed = true
       return call.session !== null && rejectsNumber(failure)
         ? this.#renumber(call, failure)
         : this.#finish(call, failure, undefined)
@@ -185,6 +194,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     if (call.isOver) return
     call.dueAt = now
     if (now >= call.deadline) return hasGrace(call, now) ? undefined : this.#expire(call, now)
+    if (isShed(call, now)) return this.#finish(call, tooLate, undefined)
     if (call.isHeld) return
     const { all } = this.#nodes
     if (call.attempts.length > 0 && !this.#needsAnother(call, now)) return
@@ -283,6 +293,8 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     // Timers run before sockets are read, so the answers may be there already.
     this.#wasExcused = lateMs > pauseMs && !this.#wasExcused
     for (const node of lateMs > pauseMs ? this.#nodes.all : []) node.excuse(lateMs)
+    const hasLongQueue = this.#shedding.hasLongQueue(now)
+    for (const node of this.#nodes.all) node.noteLoad(hasLongQueue, now)
     if (!this.#wasExcused) {
       this.#isStarved = false
       for (const call of this.#calls) if (call.dueAt <= now) this.#advance(call, now)

@@ -1,5 +1,6 @@
 /** A call as the choice of a node sees it, and the world in which that choice runs. */
 import type { Footprint } from "@distkv/core/internal/contract"
+import type { LoadGroup } from "../calls/Kinds.ts"
 import type { Attempt, Failure, NodeListener } from "../calls/Link.ts"
 
 /**
@@ -19,6 +20,8 @@ export interface Job<L> {
   readonly asksAll: boolean
   /** The keys of a write. */
   readonly footprint?: Footprint | undefined
+  /** Without it, the call is never shed. */
+  readonly group?: LoadGroup | undefined
   send(link: L, attempt: Attempt, node: StreamCounts): void
   /** Makes an attempt of another call that is needed for this one a part of its trace. */
   readonly trace?: ((name: string, link: L, attempt: Attempt) => Attempt) | undefined

@@ -36,6 +36,8 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   isConnected = false
   /** True if the name no longer has this address. */
   isUnlisted = false
+  /** True if the node has served a call since `noteLoad`. */
+  hasServed = false
   attempts = 0
   streams = 0
   pinned = 0
@@ -45,6 +47,7 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   checkedAt = -Infinity
   patienceMs = leastPatienceMs
   #heardAt = -Infinity
+  #busyUntil = -Infinity
   #leaderlessAt = -Infinity
   #overtakenAt = -Infinity
   #avoidUntil = -Infinity
@@ -72,7 +75,17 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   }
 
   isSilent(now: number): boolean {
-    return this.measureSilence(now) > this.patienceMs
+    return this.measureSilence(now) > this.patienceMs && !this.isBusy(now)
+  }
+
+  /** True if the node is working off this client's queue. Copies of its calls would only add to the overload. */
+  isBusy(now: number): boolean {
+    return now < this.#busyUntil
+  }
+
+  noteLoad(hasLongQueue: boolean, now: number): void {
+    if (hasLongQueue && this.hasServed) this.#busyUntil = now + mostPatienceMs
+    this.hasServed = false
   }
 
   /** True if nothing speaks against the node. */
@@ -115,7 +128,7 @@ export class KnownNode<L extends Probed> implements StreamCounts {
 
   /** Another node has served a call that this one did not. */
   avoid(now: number): void {
-    if (this.isAvoided(now)) return
+    if (this.isAvoided(now) || this.isBusy(now)) return
     if (now - this.#avoidUntil > mostAvoidMs) this.#avoidMs = firstAvoidMs
     this.#avoidUntil = now + this.#avoidMs
     this.#avoidMs = Math.min(mostAvoidMs, 2 * this.#avoidMs)

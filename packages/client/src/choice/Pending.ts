@@ -1,5 +1,6 @@
 /** A call in progress, and its attempts. All times are monotonic milliseconds. */
 import {
+  type Backlog,
   DeadlineExceeded,
   type IdempotencyKey,
   OutcomeUnknown,
@@ -80,6 +81,11 @@ export class Pending<L extends Probed> {
   key: IdempotencyKey | undefined
   /** The session that has given the key; null for the caller's own key. */
   session: { settle(sequence: number): void } | null = null
+  /** The queue in which the call counts, and its number there. */
+  backlog: Backlog | null = null
+  backlogNumber = 0
+  /** True once a node has given the final answer. */
+  wasServed = false
   /** True while the write waits for a number. */
   isHeld = false
   /** The place of a write among those to the same keys. */

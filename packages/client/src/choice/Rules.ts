@@ -37,6 +37,8 @@ export const findNext = <L extends Probed>(
 /** The time until an attempt must have company, even if nothing is wrong with its node. */
 const measureShare = <L extends Probed>({ call, node, startedAt }: NodeAttempt<L>, count: number, now: number) => {
   if (call.kind === "copy") return Infinity
+  // Renewals and other small questions still go to a second node, where they wait behind nothing.
+  if (node.isBusy(now) && (call.backlog !== null || call.isWrite)) return Infinity
   const share = (call.deadline - startedAt) / Math.min(maxShares, Math.max(2, count))
   return node.isPatchy(now) ? Math.min(share, 2 * node.patienceMs) : share
 }

@@ -2,7 +2,7 @@
 import { type IdempotencyKey, InvalidRequest, monotonicMs, monotonicNow } from "@distkv/core/internal/contract"
 import { Clock, Context, Effect, identity, Stream } from "effect"
 import type { Call } from "../calls/Call.ts"
-import { findKind, needsLeader, readKey } from "../calls/Kinds.ts"
+import { findKind, findLoadGroup, needsLeader, readKey } from "../calls/Kinds.ts"
 import type { Attempt, Failure, Link } from "../calls/Link.ts"
 import { Chooser } from "../choice/Chooser.ts"
 import type { Credentials, Kind, Probed, Resolve, Timers } from "../choice/Job.ts"
@@ -48,7 +48,7 @@ const runCall = <L extends Link & Probed, A, E>(
   runRequest<L, A, E>(
     chooser,
     { name: call.name, send: (link, attempt) => link.send(call, attempt) },
-    { kind, needsLeader: needsLeader(call), timeoutMs, footprint: call.footprint },
+    { kind, needsLeader: needsLeader(call), timeoutMs, footprint: call.footprint, group: findLoadGroup(call) },
     key,
     toError
   )
@@ -101,7 +101,8 @@ export const remoteOverChooser = <L extends Link & Probed>(
       const key = found !== "numberable" ? readKey(call) : writes++ < unnumbered ? undefined : "numbered"
       const send = (link: L, attempt: Attempt) => link.send(call, attempt)
       const { footprint } = call
-      const job = { kind, needsLeader: needsLeader(call), timeoutMs, footprint, asksAll: false, send, done }
+      const group = findLoadGroup(call)
+      const job = { kind, needsLeader: needsLeader(call), timeoutMs, footprint, group, asksAll: false, send, done }
       const pending = chooser.start(job, key)
       return () => chooser.cancel(pending)
     },

@@ -1,6 +1,7 @@
 /** Runs calls and opens streams at the nodes that a chooser picks. */
 import { type Footprint, type IdempotencyKey, Spans } from "@distkv/core/internal/contract"
 import { Cause, Context, Effect, Exit, Fiber, Option, Scope, Tracer } from "effect"
+import type { LoadGroup } from "../calls/Kinds.ts"
 import type { Attempt, Failure } from "../calls/Link.ts"
 import type { Chooser } from "../choice/Chooser.ts"
 import type { Job, Kind, Probed } from "../choice/Job.ts"
@@ -18,13 +19,14 @@ export interface Demands {
   readonly needsLeader: boolean
   readonly timeoutMs: number
   readonly footprint?: Footprint | undefined
+  readonly group?: LoadGroup | undefined
 }
 
 /** Runs one call. */
 export const runRequest = <L extends Probed, A, E>(
   chooser: Chooser<L>,
   request: Request<L>,
-  { footprint, kind, needsLeader, timeoutMs }: Demands,
+  { footprint, group, kind, needsLeader, timeoutMs }: Demands,
   key: IdempotencyKey | "numbered" | undefined,
   toError: (failure: Failure) => E
 ): Effect.Effect<A, E> =>
@@ -40,6 +42,7 @@ export const runRequest = <L extends Probed, A, E>(
       needsLeader,
       timeoutMs,
       footprint,
+      group,
       asksAll: false,
       send: trace === undefined
         ? request.send

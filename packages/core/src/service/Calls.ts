@@ -1,5 +1,5 @@
 /** Serves callers: their requests become messages to the role fiber, and settled requests become results. */
-import { Effect, Exit, Result } from "effect"
+import { Duration, Effect, Exit, Result } from "effect"
 import type { Done } from "../DirectCalls.ts"
 import type { Consistency } from "../DistKv.ts"
 import {
@@ -17,6 +17,7 @@ import type { Feature } from "../domain/Features.ts"
 import { refusalText } from "../domain/Identity.ts"
 import { maxCommandBytes } from "../domain/LogEntry.ts"
 import { hasFeature } from "../domain/Membership.ts"
+import { PacedRefusals } from "../domain/overload/PacedRefusals.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { type PendingRead, type ReadSettlement } from "../raft/reads/PendingReads.ts"
@@ -24,7 +25,7 @@ import { holdsLease } from "../raft/reads/VoteWithholding.ts"
 import type { Admission } from "../raft/roles/Admission.ts"
 import { type PendingWrite, pendingWrite, type WriteSettlement } from "../raft/writes/PendingWrite.ts"
 import type { Checked } from "../requests/Checks.ts"
-import { demandOf, type ReadDemand } from "../requests/Requests.ts"
+import type { ReadDemand } from "../requests/Requests.ts"
 import type { Place } from "../requests/SessionChecks.ts"
 import { encodeCommand, flawOfLevel, missingFeature } from "../store/Commands.ts"
 import { Durations } from "./Durations.ts"
@@ -32,6 +33,7 @@ import { awaitFeature } from "./FeatureWait.ts"
 import { type CallCounters } from "./NodeStatus.ts"
 import { awaitsJoin, explained } from "./NotJoined.ts"
 import { Share } from "./Share.ts"
+import { checkDemand, Shedding } from "./Shedding.ts"
 import { ending, traceCall } from "./TracedCalls.ts"
 import { UploadWaits } from "./UploadWaits.ts"
 import { WriteTurns } from "./WriteTurns.ts"
@@ -44,6 +46,11 @@ export type Look<A, E> = (consistency: Consistency) => Exit.Exit<A, E> | null
 
 /** The pause that callers are advised to make when a queue is full. */
 const retryAfterMs = 100
+/** A flood gets thousands of these, so there is only one. */
+const tooLate = new Overloaded({
+  message: "calls like this one arrive faster than this node serves them; try again later, or make fewer",
+  retryAfterMs: 500
+})
 /** A starved node refuses a write while others take this share of its timeout. */
 const starvedWaitShare = 1 / 3
 
@@ -55,6 +62,8 @@ export class Calls {
   private readonly node: RaftNode
   private readonly admission: Admission
   private readonly uploads: UploadWaits
+  private readonly shedding = new Shedding()
+  private readonly refusals: PacedRefusals
 
   constructor(node: RaftNode, counters?: CallCounters, share?: Share) {
     this.counters = counters ??
@@ -68,6 +77,8 @@ export class Calls {
     this.share = share
     this.turns = new WriteTurns(node)
     this.uploads = new UploadWaits(node)
+    // The observer also runs if the node closes first.
+    this.refusals = new PacedRefusals((ms, end) => node.fork(node.clock.sleep(Duration.millis(ms))).addObserver(end))
     this.node = node
     this.admission = node.state.parts.admission
   }
@@ -124,8 +135,9 @@ export class Calls {
     const trace = traceCall(this.node.state.id, "distkv.write", "distkv.command", command._tag)
     const done = trace === null ? answer : ending(trace, answer)
     if (timeout instanceof InvalidRequest) return done(Exit.fail(timeout))
-    const refusal = this.refuseWrite() ?? this.refuseIfStarved(timeout)
-    if (refusal !== null) return done(Exit.fail(refusal))
+    const backlog = this.shedding.findForWrite(command)
+    const refusal = this.refuseWrite(command._tag === "EndLease") ?? (backlog && this.refuseIfStarved(timeout))
+    if (refusal !== null) return this.refuse(refusal, done)
     if (place instanceof InvalidRequest) return done(Exit.fail(place))
     const feature = missingFeature(command, this.node.state.membership)
     if (feature !== null) return done(Exit.fail(unsupportedYet(feature)))
@@ -136,15 +148,18 @@ export class Calls {
       const message = `the command is larger than ${maxCommandBytes} bytes; send fewer or smaller values`
       return done(Exit.fail(new InvalidRequest({ message, tooLarge: true })))
     }
+    const began = this.now()
+    const number = backlog?.enter(began, timeout) ?? 1
+    if (number === 0) return this.refuse(tooLate, done)
     this.countWrite(1, record.length)
     this.counters.proposals++
-    const began = this.now()
     const settle = this.uploads.delay(command, began + timeout, (settlement: WriteSettlement) => {
       this.counters.durations.write.add(this.secondsSince(began))
       // A wait for memory says nothing about the next write, which may pass those that wait.
       const wasHeld = this.node.state.leadership?.memory.hasHeld(write) === true
       this.admission.lastWaitMs = wasHeld ? 0 : 1000 * this.secondsSince(began)
       this.countWrite(-1, -record.length)
+      backlog?.leave(number, settlement._tag === "Applied")
       const exit = settlement._tag === "Applied"
         ? toResult(settlement.outcome, record)
         : Exit.fail(explained(this.node.state, toWriteError(settlement)))
@@ -167,7 +182,12 @@ export class Calls {
     return Effect.callback<A, E | ReadError>((resume) => {
       if (demand instanceof InvalidRequest) return resume(Exit.fail(demand))
       const trace = traceCall(this.node.state.id, "distkv.read", "distkv.consistency", demand.consistency)
-      this.beginRead(demand, timeout, look, trace === null ? resume : ending<A, E | ReadError>(trace, resume))
+      const done = trace === null ? resume : ending<A, E | ReadError>(trace, resume)
+      if (!demand.isPage) return this.beginRead(demand, timeout, look, done)
+      // A page is not read for a caller that has gone. For one key, noticing that would cost more than it saves.
+      let isWanted = true
+      this.beginRead<A, E>(demand, timeout, (consistency) => isWanted ? look(consistency) : Exit.interrupt(), done)
+      return Effect.sync(() => void (isWanted = false))
     })
   }
 
@@ -180,8 +200,8 @@ export class Calls {
   ): void {
     if (demand instanceof InvalidRequest) return done(Exit.fail(demand))
     if (timeout instanceof InvalidRequest) return done(Exit.fail(timeout))
-    const refusal = this.refuseRead(demand.consistency === "stale")
-    if (refusal !== null) return done(Exit.fail(refusal))
+    const refusal = this.refuseRead(demand.consistency === "stale", demand === checkDemand)
+    if (refusal !== null) return this.refuse(refusal, done)
     this.counters.reads++
     const { state } = this.node
     const { consistency } = demand
@@ -198,8 +218,11 @@ export class Calls {
       state.reads.waitedImmediately(state.machine.diskWork - diskWork)
       if (exit !== null) return this.endRead(0, exit, done)
     }
-    this.countRead(1)
     const began = this.now()
+    const backlog = this.shedding.findForRead(demand)
+    const number = backlog?.enter(began, timeout) ?? 1
+    if (number === 0) return this.refuse(tooLate, done)
+    this.countRead(1)
     const deadline = began + timeout
     let begun = false
     const read: PendingRead = {
@@ -212,15 +235,20 @@ export class Calls {
       settle: (settlement: ReadSettlement) => {
         this.countRead(-1)
         if (settlement !== null) {
+          backlog?.leave(number, false)
           return this.endRead(this.secondsSince(began), Exit.fail(explained(state, settlement)), done)
         }
         // The read has waited for its turn, and the lease may have ended.
         if (onLease && !begun && !holdsLease(state, this.now())) {
+          backlog?.leave(number, false)
           const left = Math.max(1, deadline - this.now())
           return this.beginRead({ ...demand, consistency: "linearizable" }, left, look, done)
         }
         const exit = this.lookNow(() => look(stale || onLease ? consistency : "linearizable"))
-        if (exit !== null) return this.endRead(this.secondsSince(began), exit, done)
+        if (exit !== null) {
+          backlog?.leave(number, true)
+          return this.endRead(this.secondsSince(began), exit, done)
+        }
         begun = true
         this.countRead(1)
         state.reads.again(read, settle)
@@ -232,7 +260,7 @@ export class Calls {
 
   /** The index up to which this node has applied at least what was acknowledged before the call. */
   applied(timeout: Checked<number>): Effect.Effect<LogIndex, ReadError> {
-    return this.read(demandOf({}), timeout, () => Exit.succeed(this.node.state.machine.applied))
+    return this.read(checkDemand, timeout, () => Exit.succeed(this.node.state.machine.applied))
   }
 
   private endRead<A, E>(seconds: number, exit: Exit.Exit<A, E>, done: Done<A, E>): void {
@@ -265,24 +293,29 @@ export class Calls {
     if (this.share !== undefined) this.share.reads += change
   }
 
-  private refuseWrite(): NoLeader | Overloaded | Shutdown | StorageFailed | null {
+  private refuse<E extends ReadError>(error: E, done: Done<never, E>): void {
+    if (error._tag !== "Overloaded") return done(Exit.fail(error))
+    this.counters.overloaded++
+    this.refusals.add(() => done(Exit.fail(error)))
+  }
+
+  private refuseWrite(mayUseReserve: boolean): NoLeader | Overloaded | Shutdown | StorageFailed | null {
     const refusal = this.refusal()
     if (refusal !== null) return refusal
-    const { admission, node, share } = this
-    const fits = admission.takesWrite && share?.takesWrite(admission, node.state.parts.limits) !== false
-    return fits ? null : this.overloaded("writes")
+    const { admission, share } = this
+    const limits = mayUseReserve ? admission.limitsWithReserve : admission.limits
+    return admission.takesWrite(limits) && share?.takesWrite(admission, limits) !== false ? null : tooMany("writes")
   }
 
   /** A write that is refused now has no effect. One that runs out of time has an unknown outcome. */
   private refuseIfStarved(timeout: number): Overloaded | null {
     const { admission: { lastWaitMs, writes }, node } = this
     if (!node.state.parts.cpu.isStarved || writes === 0 || lastWaitMs < timeout * starvedWaitShare) return null
-    this.counters.overloaded++
     const message = "this node is short of CPU time, and the write might not end within its timeout; try again later"
     return new Overloaded({ message, retryAfterMs: Math.ceil(lastWaitMs) })
   }
 
-  private refuseRead(stale: boolean): NoLeader | Overloaded | Shutdown | StorageFailed | null {
+  private refuseRead(stale: boolean, mayUseReserve: boolean): NoLeader | Overloaded | Shutdown | StorageFailed | null {
     const refusal = this.refusal()
     // A refused node still serves stale reads.
     if (refusal !== null && !(stale && refusal._tag === "NoLeader")) return refusal
@@ -291,8 +324,8 @@ export class Calls {
     if (stale && node.state.replica !== null && node.state.clusterId === null) {
       return new NoLeader({ message: awaitsJoin(node.state) })
     }
-    const fits = admission.takesRead && share?.takesRead(admission, node.state.parts.limits) !== false
-    return fits ? null : this.overloaded("reads")
+    const limits = mayUseReserve ? admission.limitsWithReserve : admission.limits
+    return admission.takesRead(limits) && share?.takesRead(admission, limits) !== false ? null : tooMany("reads")
   }
 
   private refusal(): Shutdown | StorageFailed | NoLeader | null {
@@ -300,12 +333,10 @@ export class Calls {
     return this.node.refusal() ?? (this.node.isClosing() ? new Shutdown() : null) ??
       (refused === null ? null : new NoLeader({ message: refusalText[refused] }))
   }
-
-  private overloaded(what: string): Overloaded {
-    this.counters.overloaded++
-    return new Overloaded({ message: `this node has too many ${what} in progress; try again later`, retryAfterMs })
-  }
 }
+
+const tooMany = (what: string): Overloaded =>
+  new Overloaded({ message: `this node has too many ${what} in progress; try again later`, retryAfterMs })
 
 const toWriteError = (settlement: Exclude<WriteSettlement, { readonly _tag: "Applied" }>): WriteError =>
   settlement._tag === "Failed"

@@ -33,6 +33,8 @@ interface Policy<Name extends RequestName> {
   /** The least role. The caller's backend checks keys, leases and sessions. */
   readonly role: AccessRole
   readonly pool: Resource
+  /** It renews or releases something, so it finds room when other calls have used up the share. */
+  readonly hasReserve?: true
   /** True if it changes nothing, and so can be refused until its answer is written. */
   readonly isRead: boolean | ((args: Args<Name>) => boolean)
 }
@@ -127,11 +129,13 @@ const rows: { readonly [Name in RequestName]: Row<Name> } = {
   },
   keepAlive: {
     ...write,
+    hasReserve: true,
     operation: "keepAlive",
     start: forked((backend, [ids], options) => backend.keepAlive(ids, options))
   },
   revokeLease: {
-    ...otherWrite,
+    ...write,
+    hasReserve: true,
     operation: "lease",
     start: forked(({ kv }, [id], options) => kv.leases.revoke(id, options))
   },
@@ -195,12 +199,13 @@ export interface CallRow extends Omit<Policy<RequestName>, "isRead"> {
 
 /** All rows have their fields in one order, so that they have one shape. */
 export const callRows: ReadonlyMap<RequestName, CallRow> = new Map(
-  Object.entries(rows).map(([name, { check, isRead, operation, pool, role, start }]) => [
+  Object.entries(rows).map(([name, { check, hasReserve, isRead, operation, pool, role, start }]) => [
     name as RequestName,
     {
       operation,
       role,
       pool,
+      hasReserve,
       isRead,
       check: check ?? checkCall.bind(null, name as CallName),
       start

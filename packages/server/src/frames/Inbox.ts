@@ -53,7 +53,9 @@ export class Inbox {
   readonly #sessions = new SessionCache()
   /** The message that is being read, and those behind it. */
   #current: FrameReader | null = null
-  #waiting: Array<Uint8Array> = []
+  #waiting: Array<{ readonly message: Uint8Array; readonly arrivedMs: number }> = []
+  /** How long the message that is being read had waited behind others. */
+  #waitedMs = 0
   #next = 0
   #waitingBytes = 0
   #isClosed = false
@@ -79,12 +81,14 @@ export class Inbox {
     }
     if (this.#current === null) {
       this.#current = new FrameReader(message)
+      this.#waitedMs = 0
       return ticket.account.slices.run(this.#work)
     }
     const full = ticket.take("bodyBytes", message.length + messageWeight, true)
     if (full !== null) return this.#owner.reject(full)
     // A copy does not keep all that the socket has read with it. A message that came in parts is a copy already.
-    this.#waiting.push(message.length === message.buffer.byteLength ? message : new Uint8Array(message))
+    const own = message.length === message.buffer.byteLength ? message : new Uint8Array(message)
+    this.#waiting.push({ message: own, arrivedMs: performance.now() })
     this.#waitingBytes += message.length
   }
 
@@ -121,12 +125,14 @@ export class Inbox {
   }
 
   #takeWaiting(): FrameReader | null {
-    const message = this.#waiting[this.#next++]
+    const waiting = this.#waiting[this.#next++]
     if (2 * this.#next >= this.#waiting.length) {
       this.#waiting.splice(0, this.#next)
       this.#next = 0
     }
-    if (message === undefined) return null
+    if (waiting === undefined) return null
+    const { arrivedMs, message } = waiting
+    this.#waitedMs = performance.now() - arrivedMs
     this.#waitingBytes -= message.length
     this.#parts.ticket.give("bodyBytes", message.length + messageWeight)
     return new FrameReader(message)
@@ -176,7 +182,7 @@ export class Inbox {
       calls.refuse(id, undefined, new InvalidRequest({ message: thrown.message }))
       return framesOfStep
     }
-    calls.begin(id, call)
+    calls.begin(id, call, this.#waitedMs)
     const { name } = call
     if (call.weight > 4096) return framesOfStep
     return name === "get" || name === "set" || name === "delete" ? 1 : otherCallWeight

@@ -1,6 +1,6 @@
 /** The calls and streams of one session: their admission, their course, and their end. */
-import { codeOf, defect, type ReceivedCall, type RequestName } from "@distkv/client/internal"
-import { InvalidRequest, type ReadOptions, type ServiceError, Shutdown } from "@distkv/core"
+import { type Call, codeOf, defect, findLoadGroup, type ReceivedCall, type RequestName } from "@distkv/client/internal"
+import { InvalidRequest, Overloaded, type ReadOptions, type ServiceError, Shutdown } from "@distkv/core"
 import { type Cancel, maxCallMs, type Need, Requests } from "@distkv/core/internal"
 import { Cause, Effect, Exit, Option, type Tracer } from "effect"
 import { Ticket } from "../access/admission/Ticket.ts"
@@ -37,6 +37,18 @@ const streamWeight = 1024
 /** The layout of the frame has checked the types of these, if they have no options. */
 const isPlain = ({ hasOtherOptions, name }: ReceivedCall): boolean =>
   !hasOtherOptions && (name === "get" || name === "set" || name === "delete")
+
+/** A client waits for a second beyond its deadline, so a shorter wait makes no call useless. */
+const harmlessWaitMs = 500
+
+const waitedTooLong = new Overloaded({
+  message: "the call has used up its timeout behind others of its connection; try again later, or make fewer calls",
+  retryAfterMs: 500
+})
+
+/** The call must have passed its checks. */
+const isTooLate = (call: ReceivedCall, waitedMs: number): boolean =>
+  waitedMs > harmlessWaitMs && waitedMs >= call.options.timeout! && findLoadGroup(call as unknown as Call) !== undefined
 
 const mayWrite = ({ call, row }: Served): boolean => row.isRead !== true && call.name !== "keepAlive"
 
@@ -82,7 +94,8 @@ export class ServedCalls {
     metrics?.end(name === undefined ? "other" : callRows.get(name)!.operation, codeOf(error), metrics.begin())
   }
 
-  begin(id: number, call: ReceivedCall): void {
+  /** The call has waited for `waitedMs` behind others of its connection. */
+  begin(id: number, call: ReceivedCall, waitedMs: number): void {
     const { gate, metrics, spans } = this.#context.serving
     const row = callRows.get(call.name)!
     const served: Served = {
@@ -105,6 +118,7 @@ export class ServedCalls {
       const isInDoubt = gate.isInDoubt(this.#caller) || (this.#waitingWrites.size > 0 && mayWrite(served))
       const refusal = this.refusal ?? this.#admit(served, isInDoubt) ?? this.#check(served)
       if (refusal !== null) this.#fail(served, refusal)
+      else if (isTooLate(call, waitedMs)) this.#fail(served, waitedTooLong)
       else if (isInDoubt) this.#catchUp(served)
       else this.#start(served)
     } catch (thrown) {
@@ -128,12 +142,12 @@ export class ServedCalls {
   #admit(served: Served, isInDoubt: boolean): ServiceError | null {
     // The wait for the tokens cannot be cancelled, so it counts to its end.
     const ticket = isInDoubt ? new Ticket(this.#caller.account) : this.#ticket
-    const busy = ticket.take(served.row.pool, 1)
+    const busy = ticket.take(served.row.pool, 1, served.row.hasReserve)
     if (busy !== null) return busy
     served.ticket = ticket
     const bytes = served.call.weight
     if (served.row.start === undefined && bytes <= streamWeight) return null
-    const full = ticket.take("bodyBytes", bytes)
+    const full = ticket.take("bodyBytes", bytes, served.row.hasReserve)
     if (full === null) served.bytes = bytes
     return full
   }

@@ -112,7 +112,7 @@ export class Dispatcher {
     if (state.draining && !isProbe) return exchange.refuse(new Shutdown())
     const query = parseQuery(target.query)
     if (Result.isFailure(query)) return exchange.refuse(query.failure)
-    const busy = isProbe ? null : ticket.take(route.calls, 1)
+    const busy = isProbe ? null : ticket.take(route.calls, 1, route.hasReserve)
     if (busy !== null) return exchange.refuse(busy)
     if (needed !== "public") {
       if (!arrival.hasCaughtUp && gate.isInDoubt(identified)) return this.#wait(exchange, arrival, query.success)

@@ -20,6 +20,7 @@ const unreadMessages = 65_536
 const messageBytes = 128
 /** Cluster changes in progress on this node, from its own callers and from peers. */
 const changesMost = 1024
+const reserveFactor = 1.25
 
 interface Unread {
   turn: number
@@ -39,7 +40,9 @@ export class Admission {
   /** Peers' messages that were dropped, and their writes that were refused, before they entered the inbox. */
   dropped = 0
   shed = 0
-  private readonly limits: Limits
+  readonly limits: Limits
+  /** For the calls that keep or end leases. They wait in the same queue, so they overtake nothing. */
+  readonly limitsWithReserve: Limits
   private readonly mostBytes: number
   private readonly unread = new Map<NodeId, Unread>()
   /** How often the inbox was emptied. Counts of an earlier turn no longer apply. */
@@ -47,15 +50,21 @@ export class Admission {
 
   constructor(limits: Limits) {
     this.limits = limits
+    this.limitsWithReserve = {
+      ...limits,
+      pendingWrites: reserveFactor * limits.pendingWrites,
+      pendingBytes: reserveFactor * limits.pendingBytes,
+      pendingReads: reserveFactor * limits.pendingReads
+    }
     this.mostBytes = Math.max(unreadBytes, 4 * limits.inflightBytes)
   }
 
-  get takesWrite(): boolean {
-    return this.writes < this.limits.pendingWrites && this.writeBytes < this.limits.pendingBytes
+  takesWrite(limits: Limits): boolean {
+    return this.writes < limits.pendingWrites && this.writeBytes < limits.pendingBytes
   }
 
-  get takesRead(): boolean {
-    return this.reads < this.limits.pendingReads
+  takesRead(limits: Limits): boolean {
+    return this.reads < limits.pendingReads
   }
 
   get takesChange(): boolean {

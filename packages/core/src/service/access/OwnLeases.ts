@@ -14,10 +14,11 @@ import type { RaftNode } from "../../node/RaftNode.ts"
 import type { KeepAliveBatch } from "../../recipes/leases/KeepAliveBatch.ts"
 import { leaseOf } from "../../requests/Checks.ts"
 import { checkKeepAlives } from "../../requests/KeepAliveChecks.ts"
-import { deadlineOf, demandOf } from "../../requests/Requests.ts"
+import { deadlineOf } from "../../requests/Requests.ts"
 import { type Place, placeOf } from "../../requests/SessionChecks.ts"
 import type { Calls } from "../Calls.ts"
 import { makeLeaseCalls } from "../LeaseCalls.ts"
+import { checkDemand } from "../Shedding.ts"
 import { denyKey, denyRole, forbidden } from "./Reach.ts"
 
 /** The work of checking one key of a lease, in bytes copied. */
@@ -144,7 +145,7 @@ export class OwnLeases {
       const { parts: { clock }, reads } = this.node.state
       const deadline = clock() + timeout
       const verdicts: Array<Verdict> = []
-      return this.calls.read<Judged, never>(demandOf({}), timeout, () => {
+      return this.calls.read<Judged, never>(checkDemand, timeout, () => {
         let work = 0
         while (verdicts.length < ids.length && work <= this.turnWork) {
           const id = ids[verdicts.length]!

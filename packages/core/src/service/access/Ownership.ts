@@ -8,10 +8,11 @@ import type { Rights } from "../../domain/Rights.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
 import type { KeepAliveBatch } from "../../recipes/leases/KeepAliveBatch.ts"
 import { refusedOutcome } from "../../requests/Answers.ts"
-import { deadlineOf, demandOf } from "../../requests/Requests.ts"
+import { deadlineOf } from "../../requests/Requests.ts"
 import { keyPlaceOf } from "../../requests/SessionChecks.ts"
 import type { Calls } from "../Calls.ts"
 import { awaitFeature } from "../FeatureWait.ts"
+import { checkDemand } from "../Shedding.ts"
 import { makeDirectTxn, txnOver } from "../Txns.ts"
 import { OwnLeases, type UncheckedLeases } from "./OwnLeases.ts"
 import { forbidden } from "./Reach.ts"
@@ -112,7 +113,7 @@ export class Ownership {
       const timeout = deadlineOf("call", { timeout: options.timeout })
       if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
       const deadline = clock() + timeout
-      return this.calls.read(demandOf({}), timeout, (): Exit.Exit<O, E> => {
+      return this.calls.read(checkDemand, timeout, (): Exit.Exit<O, E> => {
         const denial = deny()
         const left = Math.max(1, Math.floor(deadline - clock()))
         return denial === null ? Exit.succeed({ ...options, timeout: left }) : Exit.fail(denial)

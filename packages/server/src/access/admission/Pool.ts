@@ -12,7 +12,7 @@ export type Standing = "admin" | "credential" | "anonymous"
 const reserveShare = 1 / 8
 /** The part that anonymous callers can use. */
 const anonymousShare = 1 / 16
-/** A credential may hold this many times the free space if refusing it would cut its connection. */
+/** A credential may hold this many times the free space if refusing it would cut its connection, or cost it a lock. */
 const lenience = 3
 
 export class Pool {

@@ -19,7 +19,7 @@ export class Ticket implements Revocable {
 
   /**
    * Takes an amount, or nothing if the credential has used up its share. Set `isLenient` if the request can no longer
-   * be refused cleanly. A closed ticket counts nothing.
+   * be refused cleanly, or may use the reserve. A closed ticket counts nothing.
    */
   take(resource: Resource, amount: number, isLenient = false): Overloaded | null {
     if (this.#isClosed) return null

@@ -124,7 +124,7 @@ export class Exchange extends ServedCall implements OpenCall {
     if (node.state.draining) return new Shutdown()
     if (!isKnown && method.role !== "public" && (hasCaughtUp || !node.gate.isInDoubt(identified))) return identified
     if (this.requiresLeader && node.backend.summary()?.leader === null) return statuses.noLeader
-    return this.ticket.take(method.pool, method.pool === "watches" ? watchesOfCall : 1)
+    return this.ticket.take(method.pool, method.pool === "watches" ? watchesOfCall : 1, method.hasReserve)
   }
 
   /** Reads the inbox in the caller's time. */

@@ -73,6 +73,8 @@ interface Definition<Request extends MessageName, Response extends MessageName> 
   readonly role: AccessRole | "public"
   /** The call counts once in it. A call in `watches`, like a stream, ends when its token ends or the server closes. */
   readonly pool: Resource
+  /** It renews or releases something, so it finds room when other calls have used up the share. */
+  readonly hasReserve?: true
 }
 
 export interface SingleRequest<Request extends MessageName, Response extends MessageName>

@@ -117,6 +117,7 @@ export const leaseMethods: ReadonlyArray<Method> = [
     response: "HeaderResponse",
     role: "write",
     pool: "lightCalls",
+    hasReserve: true,
     serve: revoke
   }),
   duplex({
@@ -127,6 +128,7 @@ export const leaseMethods: ReadonlyArray<Method> = [
     role: "write",
     // Too many watches must not cost a client its leases.
     pool: "lightCalls",
+    hasReserve: true,
     open: (call) => new KeepAliveStream(call)
   }),
   unary({

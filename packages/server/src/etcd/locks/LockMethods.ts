@@ -79,6 +79,7 @@ export const lockMethods: ReadonlyArray<Method> = [
     response: "HeaderResponse",
     role: "write",
     pool: "lightCalls",
+    hasReserve: true,
     serve: (call, request) => call.fork(unlock(call, request))
   }),
   unary({
@@ -124,6 +125,7 @@ export const lockMethods: ReadonlyArray<Method> = [
     response: "HeaderResponse",
     role: "write",
     pool: "lightCalls",
+    hasReserve: true,
     serve: (call, request) => call.fork(resign(call, request))
   })
 ]

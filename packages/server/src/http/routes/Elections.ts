@@ -60,6 +60,7 @@ export const elections: Rows<"elections"> = {
   },
   getElection: { rights: "read", operation: "election", serve: getElection },
   resign: {
+    hasReserve: true,
     rights: "write",
     operation: "election",
     call: (serving, { params: { name }, query }) => leave(serving, "election", name, query)

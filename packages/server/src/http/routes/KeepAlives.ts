@@ -12,6 +12,7 @@ const noLease = new InvalidRequest({ message: "a lease must be a whole number fr
 export const keepLeaseAlive: RawRow = {
   operation: "keepAlive",
   rights: "write",
+  hasReserve: true,
   serve: (exchange, { path }, query) => {
     const { serving } = exchange
     const options = callOptionsOf(query)
@@ -37,6 +38,7 @@ const decoder = new TextDecoder()
 export const keepLeasesAlive: RawRow = {
   operation: "keepAlive",
   rights: "write",
+  hasReserve: true,
   // Room for as many ids as one call may name.
   maxBodyBytes: 128 * 1024,
   serve: (exchange, _target, query) => {

@@ -65,6 +65,7 @@ export const leases: Rows<"leases"> = {
     call: ({ kv, view }, { query }) => Effect.map(listText(kv, query), (text) => jsonAnswer(text, view.headers()))
   },
   revokeLease: {
+    hasReserve: true,
     operation: "lease",
     rights: "write",
     idempotent: true,

@@ -33,6 +33,7 @@ export const locks: Rows<"locks"> = {
       )
   },
   releaseLock: {
+    hasReserve: true,
     rights: "write",
     operation: "lock",
     call: (serving, { params: { name }, query }) => leave(serving, "lock", name, query)

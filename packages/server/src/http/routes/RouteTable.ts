@@ -71,6 +71,7 @@ const routeOf = (row: AnyRow, endpoint?: HttpApiEndpoint.Top): Route => ({
   operation: row.operation,
   rights: row.rights,
   isProbe: row.probe === true,
+  hasReserve: row.hasReserve === true,
   hasPreconditions: row.preconditions === true,
   isIdempotent: row.idempotent === true,
   isJson: row.anyContentType !== true && endpoint?.payload.has("application/json") === true,

@@ -24,6 +24,8 @@ export interface Policy {
   readonly local?: true
   /** A health check: answered even if the server is closing or busy. */
   readonly probe?: true
+  /** It renews or releases something, so it finds room when other calls have used up the share. */
+  readonly hasReserve?: true
   /** Evaluates `If-Match` and `If-None-Match`. Other writes refuse them. */
   readonly preconditions?: true
   /** Accepts `Idempotency-Key`. Other calls refuse it. */
@@ -43,6 +45,7 @@ export interface Route {
   readonly operation: string | null
   readonly rights: Policy["rights"]
   readonly isProbe: boolean
+  readonly hasReserve: boolean
   readonly hasPreconditions: boolean
   readonly isIdempotent: boolean
   readonly maxBodyBytes: number | "value"

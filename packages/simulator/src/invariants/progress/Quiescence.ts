@@ -11,6 +11,9 @@ const slackBytes = 3 * 1024 * 1024
 /** Checked only every so many steps, because it takes longer than a step. */
 const everySteps = 16
 
+/** The calls that keep or end leases may exceed a limit by a quarter. */
+const withReserve = (limit: number): number => Math.ceil(1.25 * limit)
+
 export const bounded = (view: GlobalView, steps = { taken: 0 }): Invariant => ({
   id: "I28",
   title: "resources held for callers and peers are bounded",
@@ -20,9 +23,9 @@ export const bounded = (view: GlobalView, steps = { taken: 0 }): Invariant => ({
     const { "bytes on their way": onTheirWay = 0, "uncommitted bytes": uncommitted = 0, ...counts } = held()
     const bounds: ReadonlyArray<readonly [what: string, held: number, most: number]> = [
       // The limit for local callers, plus forwarded writes up to twice the limit.
-      ["writes", pending.writes, 3 * limits.pendingWrites + 1],
-      ["reads", pending.reads, limits.pendingReads],
-      ["callers' writes", counts["callers' writes"] ?? 0, limits.pendingWrites],
+      ["writes", pending.writes, withReserve(limits.pendingWrites) + 2 * limits.pendingWrites + 1],
+      ["reads", pending.reads, withReserve(limits.pendingReads)],
+      ["callers' writes", counts["callers' writes"] ?? 0, withReserve(limits.pendingWrites)],
       ["uncommitted bytes", uncommitted, limits.uncommittedBytes + slackBytes],
       ["bytes on their way", onTheirWay, peers * (limits.inflightBytes + slackBytes)]
     ]

@@ -1,0 +1,147 @@
+/** A client whose calls arrive faster than its leader serves them. */
+import { Op, type Txn } from "@distkv/core"
+import { assert, it } from "@effect/vitest"
+import { findLoadGroup, type LoadGroup } from "../../src/calls/Kinds.ts"
+import type { Attempt } from "../../src/calls/Link.ts"
+import { Scene } from "./Scene.ts"
+
+interface Start {
+  readonly group?: LoadGroup | null
+  readonly timeoutMs?: number
+  readonly onEnd?: (outcome: string) => void
+}
+
+const stepMs = 10
+
+/** The leader serves one call in each step, in order. Its link takes `window` calls, and the rest wait unsent. */
+class Traffic {
+  readonly scene = new Scene({ a: "leader", b: "follower", c: "follower" })
+  readonly queue: Array<{ readonly attempt: Attempt; readonly at: number }> = []
+  ends: Array<{ readonly outcome: string; readonly tookMs: number }> = []
+  servedPerStep = 1
+  latencyMs = 0
+  window = 200
+
+  start({ group = "set", onEnd, timeoutMs = 5000 }: Start = {}): void {
+    const { queue, scene } = this
+    const at = scene.time
+    scene.chooser.start({
+      kind: "keyed",
+      needsLeader: true,
+      asksAll: false,
+      timeoutMs,
+      group: group ?? undefined,
+      send: (link, attempt) => {
+        link.attempts.push(attempt)
+        if (link.url !== "a") return
+        const one = { attempt, at }
+        attempt.isSent = queue.push(one) <= this.window
+        attempt.abandon = () => void (attempt.isSent || queue.splice(queue.indexOf(one), 1))
+      },
+      done: (failure) => {
+        this.ends.push({ outcome: failure?._tag ?? "ok", tookMs: scene.time - at })
+        onEnd?.(failure?._tag ?? "ok")
+      }
+    })
+  }
+
+  /** Starts so many calls in each step. Returns the outcomes of the calls that end meanwhile. */
+  run(ms: number, arrivals: number, start?: Start): Partial<Record<string, number>> {
+    const { queue, scene } = this
+    this.ends = []
+    for (let step = 1, started = 0; step <= ms / stepMs; step++) {
+      for (; started < step * arrivals; started++) this.start(start)
+      scene.run(stepMs)
+      for (let i = 0; i < this.servedPerStep && queue.length > 0 && queue[0]!.at + this.latencyMs <= scene.time; i++) {
+        queue.shift()!.attempt.succeed(null)
+        if (queue.length >= this.window) queue[this.window - 1]!.attempt.isSent = true
+      }
+    }
+    return Object.fromEntries(Array.from(Map.groupBy(this.ends, (end) => end.outcome), ([k, all]) => [k, all.length]))
+  }
+
+  get longestMs(): number {
+    return Math.max(...this.ends.map(({ tookMs }) => tookMs))
+  }
+}
+
+// fails-with: client-sheds-nothing, shedding-keeps-the-queue-long, copies-calls-of-a-busy-node, shedding-never-ends
+it.each([3, 10])("at %i times the capacity, the excess is refused unsent, and the rest stays fast", (factor) => {
+  const traffic = new Traffic()
+  assert.hasAllKeys(traffic.run(6000, factor), ["ok", "Overloaded"])
+  assert.strictEqual(traffic.run(5000, factor)["ok"], 500)
+  assert.isBelow(traffic.longestMs, 1000)
+  assert.hasAllKeys(traffic.scene.countAttempts(), ["a"])
+  traffic.run(3000, 0.5)
+  assert.hasAllKeys(traffic.run(10, 400), ["ok"])
+  assert.deepStrictEqual(traffic.run(5000, 0), { ok: 399 })
+})
+
+// fails-with: sends-calls-that-waited-too-long
+it("calls that were admitted before the overload was known are not sent at their last moment", () => {
+  const traffic = new Traffic()
+  assert.hasAllKeys(traffic.run(8000, 20), ["ok", "Overloaded"])
+  assert.isBelow(traffic.longestMs, 4000)
+})
+
+it("other kinds of call, releases and patient callers are still served", () => {
+  const traffic = new Traffic()
+  const outcomes: Array<string> = []
+  traffic.run(6000, 10)
+  for (const start of [{ group: "get" }, { group: null }, { timeoutMs: 20_000 }] as const) {
+    for (let i = 0; i < 20; i++) traffic.start({ ...start, onEnd: (outcome) => outcomes.push(outcome) })
+  }
+  traffic.run(3000, 10)
+  assert.deepStrictEqual(outcomes, Array.from({ length: 60 }, () => "ok"))
+})
+
+// fails-with: sheds-a-steady-queue
+it("callers that wait for their answers are not refused, although they need most of their timeout", () => {
+  const traffic = new Traffic()
+  const repeat = (): void => traffic.start({ onEnd: repeat })
+  for (let i = 0; i < 450; i++) repeat()
+  assert.deepStrictEqual(traffic.run(10_000, 0), { ok: 1000 })
+})
+
+// fails-with: sheds-in-an-outage
+it("nor are the calls that pile up in an outage, although the queue had been growing", () => {
+  const traffic = new Traffic()
+  traffic.run(1000, 1.5)
+  traffic.servedPerStep = 0
+  assert.deepStrictEqual(traffic.run(3000, 3), {})
+  traffic.servedPerStep = 100
+  assert.hasAllKeys(traffic.run(1000, 3), ["ok"])
+})
+
+it("behind a slow link, shedding does not lower the rate ever further", () => {
+  const traffic = new Traffic()
+  traffic.latencyMs = 1000
+  traffic.run(10_000, 3)
+  assert.isAbove(traffic.run(10_000, 3)["ok"]!, 500)
+})
+
+// fails-with: refuses-without-a-pause
+it("callers that retry at once are all served after the arrivals have dropped", () => {
+  const traffic = new Traffic()
+  let served = 0
+  const onEnd = (outcome: string): void => outcome === "ok" ? void served++ : traffic.start({ onEnd })
+  traffic.run(2000, 6, { onEnd })
+  traffic.run(11_000, 0)
+  assert.strictEqual(served, 1200)
+})
+
+it("closing answers the refusals that were delayed", () => {
+  const traffic = new Traffic()
+  let answered = 0
+  traffic.run(2000, 10)
+  for (let i = 0; i < 500; i++) traffic.start({ onEnd: () => answered++ })
+  assert.isBelow(answered, 500)
+  traffic.scene.chooser.close()
+  assert.strictEqual(answered, 500)
+})
+
+it("a txn that only deletes is never shed", () => {
+  const txns: ReadonlyArray<Txn> = [{ then: [Op.delete("k")] }, { else: [Op.set("k", "v")] }, { then: [Op.get("k")] }]
+  const groups = txns.map((txn) => findLoadGroup({ name: "txn", args: [txn], options: undefined }))
+  assert.deepStrictEqual(groups, [undefined, "txn", "getMany"])
+})

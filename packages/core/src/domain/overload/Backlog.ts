@@ -1,0 +1,118 @@
+/**
+ * Decides whether one kind of call is refused because it arrives faster than it is served. Nodes and clients use it.
+ *
+ * The expected wait is the length of the queue, divided by the recent rate of answers. Shedding begins when the queue
+ * has grown for several samples and a call would miss its deadline. It then keeps the queue short, so that work of
+ * several calls ends in time, and stops soon after the last refusal.
+ *
+ * Invariants:
+ *
+ * - A short queue admits every call.
+ * - One burst, callers that wait for their answers, and an outage start no shedding: none of them makes the queue grow
+ *   again and again while answers come.
+ */
+
+/** A sample lasts at least this long, and until it has an answer. */
+const sampleMs = 200
+/** A longer one has seen an outage, or no calls. */
+const maxSampleMs = 1000
+/** The queue has grown in a sample that has admitted this many calls for each one that was served. */
+const growthFactor = 1.1
+const growingSamples = 3
+/** With each sample, the earlier ones keep this weight in the rate. */
+const decay = 0.75
+const shortQueue = 4
+/** Shedding begins with a call that would wait for this share of its timeout. */
+const lateShare = 0.8
+/** It lasts for this long after a refusal, which is longer than a refused caller pauses. */
+const sheddingMs = 1500
+
+export class Backlog {
+  readonly #waitShare: number
+  #open = 0
+  /** Calls are numbered in the order of their admission. */
+  #admitted = 0
+  #newestServed = 0
+  /** The present sample: its start, the last number before it, and its answers. */
+  #sampledAt = -Infinity
+  #admittedBefore = 0
+  #served = 0
+  /** The number of samples in a row in which the queue has grown. */
+  #grown = 0
+  #recentServed = 0
+  #recentMs = 0
+  /** Answers per millisecond: the higher of the average and the last sample, and the best average while shedding. */
+  #rate = Infinity
+  #bestRate = 0
+  #shedsUntil = -Infinity
+  /** The longest timeout that was too short. Callers with much more time are still admitted. */
+  #missedTimeoutMs = 0
+
+  /** While shedding, a call is admitted if it should wait for less than `waitShare` of its timeout. */
+  constructor(waitShare: number) {
+    this.#waitShare = waitShare
+  }
+
+  /** Returns the number to pass to `leave`, or 0 if the call must be refused. */
+  enter(now: number, timeoutMs: number): number {
+    if (now - this.#sampledAt >= sampleMs && this.#served > 0) this.#endSample(now)
+    if ((this.#grown >= growingSamples || now < this.#shedsUntil) && this.#refuses(now, timeoutMs)) return 0
+    this.#open++
+    return ++this.#admitted
+  }
+
+  /** A call has ended. It `wasServed` unless it has timed out, or was refused or cancelled. */
+  leave(number: number, wasServed: boolean): void {
+    if (--this.#open === 0) this.#grown = 0
+    if (!wasServed) return
+    this.#served++
+    if (number > this.#newestServed) this.#newestServed = number
+  }
+
+  /** True if calls with this timeout are being refused. */
+  isShedding(now: number, timeoutMs: number): boolean {
+    return now < this.#shedsUntil && timeoutMs <= 2 * this.#missedTimeoutMs
+  }
+
+  /** True if the queue explains why answers are late. That is known before shedding begins. */
+  isLong(now: number): boolean {
+    return now < this.#shedsUntil || (this.#grown >= growingSamples - 1 && this.#expectedWaitMs > 2 * sampleMs)
+  }
+
+  /** A call that was overtaken waits for something else, such as a revision, and holds up nobody. */
+  get #expectedWaitMs(): number {
+    return Math.min(this.#open, this.#admitted - this.#newestServed) / this.#rate
+  }
+
+  #refuses(now: number, timeoutMs: number): boolean {
+    if (this.#open < shortQueue) return false
+    if (now >= this.#shedsUntil) {
+      // No answer has come lately. In an outage, the rate says nothing about the wait.
+      if (now - this.#sampledAt > sampleMs) return false
+      this.#missedTimeoutMs = 0
+    }
+    if (this.#expectedWaitMs > lateShare * timeoutMs) this.#missedTimeoutMs = Math.max(this.#missedTimeoutMs, timeoutMs)
+    // Behind a slow link, a shorter queue lowers the rate. Going by the present rate would shorten it ever further.
+    else if (!this.isShedding(now, timeoutMs) || this.#open < this.#bestRate * this.#waitShare * timeoutMs) return false
+    this.#shedsUntil = now + sheddingMs
+    return true
+  }
+
+  #endSample(now: number): void {
+    const ms = now - this.#sampledAt
+    const isShedding = now < this.#shedsUntil
+    const hasGrown = this.#admitted - this.#admittedBefore > growthFactor * this.#served
+    this.#grown = !hasGrown ? 0 : ms > maxSampleMs ? 1 : this.#grown + 1
+    // Only a sample that has begun with a queue shows how fast calls can be served.
+    if (this.#grown > 1 || isShedding) {
+      this.#recentServed = decay * this.#recentServed + this.#served
+      this.#recentMs = decay * this.#recentMs + ms
+      const average = this.#recentServed / this.#recentMs
+      this.#rate = Math.max(average, this.#served / ms)
+      this.#bestRate = Math.max(average, isShedding ? this.#bestRate : 0)
+    } else this.#recentServed = this.#recentMs = 0
+    this.#sampledAt = now
+    this.#admittedBefore = this.#admitted
+    this.#served = 0
+  }
+}

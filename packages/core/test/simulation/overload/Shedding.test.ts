@@ -1,0 +1,82 @@
+/** A node that gets more calls than it can serve. Each row that it reads takes some of its time. */
+import { DistKv } from "@distkv/core"
+import { SimCluster } from "@distkv/simulator"
+import { leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
+import { assert, it } from "@effect/vitest"
+import { Array as Arr, Effect, Fiber } from "effect"
+import { batchKeys, nameKey, setBatch, startStore } from "../memory/LargeStore.ts"
+
+type Service = DistKv["Service"]
+
+/** A list fits into one turn. Otherwise it would be read twice, since the cache is tiny. */
+const rowMs = 3
+const batches = 20
+
+const startSlow = () => {
+  const cluster = startStore(1, () => undefined)
+  const id = cluster.leader()!
+  for (let batch = 0; batch < batches; batch++) cluster.call(id, setBatch(batch))
+  cluster.run(12_000)
+  cluster.crash(id)
+  Object.assign(cluster.node(id).disk.memory, { missMs: rowMs, cachedRows: 8 })
+  cluster.restart(id)
+  cluster.converge()
+  return { cluster, id, kv: cluster.call(id, Effect.service(DistKv)) }
+}
+
+/** Each takes about five rows. The keys of writes are unique. */
+const calls: Record<string, (kv: Service, n: number) => Effect.Effect<unknown, unknown>> = {
+  lists: (kv, n) => kv.list({ from: nameKey(5 * n % (batches * batchKeys)), limit: 4 }),
+  writes: (kv, n) => kv.setMany(Arr.makeBy(5, (i) => [`new/${n}/${i}`, "v"] as const))
+}
+
+// fails-with: node-sheds-nothing
+it.each(Object.keys(calls))("an excess of %s is refused without an effect, and the rest keeps its rate", (name) => {
+  const { cluster, id, kv } = startSlow()
+  const began = cluster.now
+  const ends: Array<{ readonly n: number; readonly tag: string; readonly at: number }> = []
+  let started = 0
+  const offer = Effect.gen(function*() {
+    for (; cluster.now < began + 20_000; yield* Effect.sleep(1)) {
+      while (started < 3 * (cluster.now - began) / (5 * rowMs)) {
+        const n = started++
+        const call = yield* Effect.forkDetach(calls[name]!(kv, n), { startImmediately: true })
+        call.addObserver((exit) => ends.push({ n, tag: tagOf(exit), at: cluster.now - began }))
+      }
+    }
+  })
+  cluster.fork(id, offer)
+  cluster.run(27_000)
+  assert.strictEqual(ends.length, started)
+  const { DeadlineExceeded = [], Overloaded = [], success = [], ...others } = Object.groupBy(ends, ({ tag }) => tag)
+  assert.deepStrictEqual(Object.keys(others), [])
+  assert.isAbove(success.filter(({ at }) => at > 10_000 && at <= 20_000).length, 0.8 * 10_000 / (5 * rowMs))
+  assert.isNotEmpty(Overloaded)
+  // Only reads that were admitted before the overload was known may run out of time.
+  assert.isEmpty(DeadlineExceeded.filter(({ at }) => at > 10_000))
+  const keys = batches * batchKeys + (name === "writes" ? 5 * success.length : 0)
+  assert.strictEqual(cluster.call(id, kv.list({ limit: 1, count: true })).count, keys)
+})
+
+// fails-with: reads-pages-for-nobody
+it("lists whose callers have gone are not read", () => {
+  const { cluster, id, kv } = startSlow()
+  const began = cluster.now
+  const lists = Arr.makeBy(60, (n) => Effect.forkDetach(calls["lists"]!(kv, n), { startImmediately: true }))
+  cluster.call(id, Effect.andThen(Effect.flatMap(Effect.all(lists), Fiber.interruptAll), kv.get(nameKey(0))))
+  assert.isBelow(cluster.now - began, 500)
+})
+
+// fails-with: revocations-have-no-reserve
+it("a lease is renewed and revoked while the queue of writes is full, behind the earlier writes", () => {
+  const cluster = SimCluster.make({ settings: { limits: { pendingWrites: 8 } } })
+  const id = leaderOf(cluster)
+  const kv = cluster.call(id, Effect.service(DistKv))
+  const { id: lease } = cluster.call(id, kv.leases.grant({ ttl: "1m" }))
+  const writes = Arr.makeBy(9, (n) => cluster.fork(id, set(`k${n}`, "v", { lease })))
+  const renewal = cluster.fork(id, kv.leases.keepAlive(lease))
+  assert.strictEqual(cluster.call(id, kv.leases.revoke(lease)).deleted, 8)
+  cluster.run(100)
+  assert.strictEqual(tagOf(writes[8]!.pollUnsafe()!), "Overloaded")
+  assert.notStrictEqual(tagOf(renewal.pollUnsafe()!), "Overloaded")
+})

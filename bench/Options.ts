@@ -12,6 +12,9 @@ export interface Options {
   readonly at: "leader" | "all"
   readonly keys: ReadonlyArray<number> | undefined
   readonly voters: ReadonlyArray<number> | undefined
+  readonly factors: ReadonlyArray<number> | undefined
+  readonly millicores: number | undefined
+  readonly chart: string | undefined
   readonly writes: number | undefined
   readonly minutes: number | undefined
   readonly quick: boolean
@@ -37,6 +40,9 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
   --clients LIST   numbers of concurrent clients
   --keys LIST      growth, ttl, etcd, redis: numbers of keys; client: number of idle watches; workflows, jobs: the backlog
   --voters LIST    failover: sizes of the clusters (default 3,5)
+  --factors LIST   overload: multiples of the capacity (default 1,3,10)
+  --millicores N   overload: each node's CPU quota (default 200, at least 50)
+  --chart FILE     overload: measure nothing, but print the saved rows of earlier runs, and draw them as SVG
   --minutes N      start no further section after this time
   --writes N       history: number of writes (default 1.5 million)
   --rounds N       number of turns of each contender
@@ -53,6 +59,7 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
                    gets-64, sets-piped, gets-piped, idle, job, backlog, messages, timers, kv.get, kv.set, kv.queue,
                    kv.timers, large
                    failover: some of killed, frozen
+                   overload: rows such as client/lists, or all of one way or load, such as embedded or bursts
                    meter: some of get, get-follower, set, gets-64, sets-64, get-50k, set-50k, job, kv.get, kv.set,
                    kv.sets-64, kv.get-50k, kv.set-50k, kv.queue, client.get, client.set, http.get, http.set, idle
   --at leader|all  etcd: the nodes that the clients call (default leader)
@@ -61,19 +68,24 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
                    bench/results/quick with --quick)
   --install        first install wrk, etcd, Go, Redis and valgrind (needs Debian and root); an etcd earlier on the PATH is still preferred
   --against COMMIT the commit, released version or packed .tgz file to compare with; ordinary (default 0.4.0),
-                   redis (default 0.6.0), and meter, which also takes a .json file that it has saved
-  --packed FILE    ordinary, redis, meter: a packed distkv to measure, instead of this checkout
+                   redis (default 0.6.0), and meter, which also takes a .json file that it has saved;
+                   overload measures it instead of this checkout
+  --packed FILE    ordinary, redis, meter, overload: a packed distkv to measure, instead of this checkout;
+                   here and in --against, overload also takes a folder in which distkv is installed
   --no-thread      redis: embedded nodes run on their service's main thread
   --of COMMIT      meter: what to count instead of this checkout, in the same forms as --against
   --top N          meter: list N files, functions, kinds of machine code and native functions for each row
   --again          meter: also count code that was counted before
-  --from DIR       document: directory of the results (default bench/results)
+  --from DIR       document, overload: directory of the results (default bench/results)
 `
 
 const config = {
   clients: { type: "string" },
   keys: { type: "string" },
   voters: { type: "string" },
+  factors: { type: "string" },
+  millicores: { type: "string" },
+  chart: { type: "string" },
   rounds: { type: "string" },
   writes: { type: "string" },
   minutes: { type: "string" },
@@ -116,17 +128,20 @@ export const select = <Name extends string>(
 /** Throws if the options are invalid. */
 export const parseOptions = (args: ReadonlyArray<string>): Options => {
   const { values } = parseArgs({ args: [...args], options: config })
-  const number = (name: "rounds" | "seconds" | "warm-up" | "writes" | "minutes" | "top") => {
+  const number = (name: "rounds" | "seconds" | "warm-up" | "writes" | "minutes" | "top" | "millicores") => {
     const text = values[name]
     return text === undefined ? undefined : parsePositive(name, text)
   }
-  const numbers = (name: "clients" | "keys" | "voters") =>
+  const numbers = (name: "clients" | "keys" | "voters" | "factors") =>
     values[name]?.split(",").map((text) => parsePositive(name, text))
   if (values.at !== "leader" && values.at !== "all") throw new Error("--at must be leader or all")
   return {
     clients: numbers("clients"),
     keys: numbers("keys"),
     voters: numbers("voters"),
+    factors: numbers("factors"),
+    millicores: number("millicores"),
+    chart: values.chart,
     rounds: number("rounds"),
     writes: number("writes"),
     minutes: number("minutes"),

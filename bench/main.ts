@@ -15,6 +15,7 @@ import { history } from "./sections/history.ts"
 import { jobs } from "./sections/jobs.ts"
 import { meter } from "./sections/meter.ts"
 import { ordinary } from "./sections/ordinary.ts"
+import { overload } from "./sections/overload.ts"
 import { peers } from "./sections/peers.ts"
 import { profile } from "./sections/profile.ts"
 import { redis } from "./sections/redis.ts"
@@ -36,6 +37,7 @@ const everything: ReadonlyArray<Section> = [
   jobs,
   redis,
   failover,
+  overload,
   footprint,
   cost,
   growth,
@@ -97,8 +99,8 @@ const main = async (): Promise<void> => {
   if (options.install) installTools()
   try {
     const run = (): Promise<void> => runAll(sections, options)
-    // The meter makes a bundle of its own.
-    await (sections.every((section) => section === meter) ? run() : withBundle(run))
+    // The meter makes a bundle of its own, and `overload` runs an installed package.
+    await (sections.every((section) => section === meter || section === overload) ? run() : withBundle(run))
   } finally {
     await closeShared()
   }

@@ -43,11 +43,16 @@ export type ClientReply =
   | { readonly answer: "watch"; readonly ended: number }
   | { readonly answer: "failed"; readonly message: string }
 
-/** A step of a replica in the section `jobs`. */
+/** A step of a replica in the section `jobs`, or of a caller in `overload`. */
 export interface CountRequest {
   readonly ask: string
   readonly amount: number
   readonly ms: number
+}
+
+export interface ResultReply {
+  readonly answer: "result"
+  readonly result: unknown
 }
 
 export interface CountReply {

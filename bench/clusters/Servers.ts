@@ -1,5 +1,5 @@
 /** distkv as servers: processes with SSH and data on disk, called over HTTP by `wrk`. */
-import { end, launchNode, pidOf, programFile, type RunningNode, until } from "@distkv/harness"
+import { type Command, end, launchNode, pidOf, programFile, type RunningNode, until } from "@distkv/harness"
 import { join } from "node:path"
 import type { At, Contender, Restarting } from "../Contender.ts"
 import { formatKey } from "../load/Callers.ts"
@@ -15,6 +15,8 @@ export interface ServersOptions {
   readonly startFlags?: ReadonlyArray<string>
   /** The same for a single node. */
   readonly flagsOf?: (id: string) => ReadonlyArray<string>
+  /** The command that stands for `distkv`. Default: this checkout's program, with `nodeFlags`. */
+  readonly programOf?: (id: string) => Command
   readonly env?: Readonly<Record<string, string>>
   readonly name?: string
 }
@@ -60,12 +62,12 @@ const startNode = (
   folder: string,
   id: string,
   joinFlags: ReadonlyArray<string>,
-  { env, flagsOf, nodeFlags = [], startFlags = [] }: ServersOptions,
+  { env, flagsOf, nodeFlags = [], programOf, startFlags = [] }: ServersOptions,
   limitMs = defaultLimitMs
 ): Promise<RunningNode> => {
   const flags = ["--node-id", id, "--raft", "127.0.0.1:0", "--http", "127.0.0.1:0", "--log-level", "warn"]
   return launchNode({
-    program: [process.execPath, ...nodeFlags, programFile],
+    program: programOf?.(id) ?? [process.execPath, ...nodeFlags, programFile],
     dataDir: join(folder, id),
     flags: [...flags, ...startFlags, ...flagsOf?.(id) ?? [], ...joinFlags],
     env,

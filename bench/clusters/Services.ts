@@ -21,6 +21,7 @@ import type {
   CountReply,
   CountRequest,
   NodeReport,
+  ResultReply,
   ServiceReply,
   ServiceRequest
 } from "./Protocol.ts"
@@ -43,7 +44,7 @@ const launch = (assignment: Assignment) =>
   startScript(new URL("service.ts", import.meta.url), [JSON.stringify(assignment)])
 
 /** Sends a request to a service or a client, and waits for the reply. A reply of failure becomes an error. */
-export const request = <Reply extends ServiceReply | ClientReply | CountReply = ServiceReply>(
+export const request = <Reply extends ServiceReply | ClientReply | CountReply | ResultReply = ServiceReply>(
   child: ChildProcess,
   message: ServiceRequest | ClientRequest | CountRequest,
   limitMs = longLimitMs

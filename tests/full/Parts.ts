@@ -154,6 +154,7 @@ export const parts: ReadonlyArray<Part> = [
   ...services,
   { ...makeChaosPart("soak-service", "service --minutes 60 --container 512"), minutes: 65 },
   makePart("meter", `bench meter --against ${[...releases.keys()].at(-1)!} --again`, "valgrind"),
+  { ...makePart("overload", "bench overload --rows client,embedded,http", "root", "idle"), minutes: 32 },
   makePart("judges", "judges", "idle", "micromamba"),
   makePart("runtimes", "runtimes"),
   makePart("toolchains", "toolchains", "idle", "redis-cli"),

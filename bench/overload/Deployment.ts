@@ -83,14 +83,17 @@ const startServers = async (setup: Setup, containers: ReadonlyArray<Container>, 
   return { callers, pids, endpoints }
 }
 
+/** Also writes the keys that gets and lists read. */
 const connectBystander = async (
   { project, way }: Setup,
   endpoints: ReadonlyArray<string>,
   defer: Defer
 ): Promise<Pick<Deployment, "kv" | "write">> => {
+  const batches = Map.groupBy(listedKeys, (_, i) => Math.floor(i / 100)).values()
   if (way === "etcd") {
     const { calls, close } = connectEtcd(endpoints[0]!)
     defer(close)
+    for (const keys of batches) await Promise.all(keys.map(calls["sets"]!))
     return { kv: null, write: calls["sets"]! }
   }
   const { connect }: typeof Promises = createRequire(`${project}/`)("distkv/promises")
@@ -101,10 +104,11 @@ const connectBystander = async (
     defaultLimitMs,
     async () => (await kv.status()).members.filter(({ standing }) => standing === "voter")[2]
   )
+  for (const keys of batches) await kv.setMany(keys.map((key) => [key, value]), { timeout: defaultLimitMs })
   return { kv, write: (key) => kv.set(key, value) }
 }
 
-/** The nodes begin without a quota, and with the keys that gets and lists read. */
+/** The nodes begin without a quota. */
 export const withDeployment = async (setup: Setup, use: (deployment: Deployment) => Promise<void>): Promise<void> => {
   const containers = nodeIds(3).map(() => makeContainer(2 ** 30))
   const limitCpu: Container["limitCpu"] = (millicores) => containers.forEach((one) => one.limitCpu(millicores))
@@ -113,7 +117,6 @@ export const withDeployment = async (setup: Setup, use: (deployment: Deployment)
   try {
     const processes = await (setup.way === "embedded" ? startEmbedded : startServers)(setup, containers, defer)
     const bystander = await connectBystander(setup, processes.endpoints, defer)
-    await Promise.all(listedKeys.map(bystander.write))
     await use({ ...processes, ...bystander, limitCpu })
   } finally {
     limitCpu(null)

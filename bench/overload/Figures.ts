@@ -18,7 +18,8 @@ export interface Stage {
   /** This and the goodput are calls per second, in the second half of the stage. */
   readonly offered: number
   readonly goodput: number
-  readonly sent: number
+  /** The share of all calls whose outcome is unknown. */
+  readonly unknown: number
   readonly errors: Errors
   readonly bystanderMs: number
   readonly bystanderErrors: number
@@ -40,14 +41,12 @@ export interface RowResult {
 export const formatErrors = (errors: Errors): string =>
   Object.entries(errors).map(([code, count]) => `${whole(count)} ${code}`).join(", ") || "none"
 
-const findUnknownShare = ({ errors, sent }: Stage): number => (errors["OutcomeUnknown"] ?? 0) / sent
-
 const listMisses = (stage: Stage): ReadonlyArray<string> => {
   const { after, capacity: { perSecond }, factor, goodput, offered } = stage
   const misses = {
     "load not reached": offered < 0.9 * factor * perSecond,
     goodput: goodput < (factor <= 3 ? 0.8 : 0.5) * perSecond,
-    unknown: findUnknownShare(stage) >= 0.01,
+    unknown: stage.unknown >= 0.01,
     bystander: stage.bystanderMs >= 1000 || stage.bystanderErrors > 0,
     recovery: after !== null && after.perSecond < 0.8 * perSecond
   }
@@ -58,7 +57,7 @@ const columns = Object.entries<(stage: Stage) => string>({
   load: ({ capacity, factor }) => `${factor} × ${whole(capacity.perSecond)}/s`,
   offered: ({ capacity, offered }) => `${(offered / capacity.perSecond).toFixed(1)} (${whole(offered)}/s)`,
   goodput: ({ capacity, goodput }) => (goodput / capacity.perSecond).toFixed(2),
-  unknown: (stage) => `${(100 * findUnknownShare(stage)).toFixed(1)} %`,
+  unknown: (stage) => `${(100 * stage.unknown).toFixed(1)} %`,
   bystander: ({ bystanderErrors: n, bystanderMs }) => `${whole(bystanderMs)} ms${n > 0 ? `, ${n} failed` : ""}`,
   memory: ({ anonymousMiB }) => `${whole(anonymousMiB)} MiB`,
   "rate after": ({ after, capacity }) => after ? (after.perSecond / capacity.perSecond).toFixed(2) : "–",

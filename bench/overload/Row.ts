@@ -66,10 +66,10 @@ const measure = async ({ deployment }: Play, load: Load, ms: number): Promise<Sp
   return { perSecond, meanMs: sum(tallies, "goodMs") / good, errors: sumErrors(tallies) }
 }
 
-const settle = async ({ deployment, fail }: Play): Promise<Pick<Stage, "sent" | "errors">> => {
+const settle = async ({ deployment, fail }: Play): Promise<Pick<Stage, "unknown" | "errors">> => {
   const tallies = await ask(deployment.callers, "settle", 0, limitMs)
   if (sum(tallies, "pending") > 0) fail(`${sum(tallies, "pending")} calls stayed unanswered for ${limitMs / 1000} s`)
-  return { sent: sum(tallies, "sent"), errors: sumErrors(tallies) }
+  return { unknown: sum(tallies, "unknown") / Math.max(1, sum(tallies, "sent")), errors: sumErrors(tallies) }
 }
 
 const playStage = async (
@@ -99,7 +99,7 @@ const playRetries = async (play: Play, load: Load, { perSecond }: Speed): Promis
   await ask(callers, "retry")
   const backlog = await offer(4, Math.min(2500, play.plan.stageMs))
   const [began, usual] = [performance.now(), Math.max(load.callers * callers.length, perSecond / 4)]
-  let left = backlog
+  let left = Infinity
   while (left > usual && performance.now() < began + limitMs) left = await offer(0.5, 1000)
   const course = `the backlog went from ${whole(backlog)} to ${whole(left)} in ${
     whole((performance.now() - began) / 1000)

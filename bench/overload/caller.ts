@@ -23,6 +23,8 @@ export interface Tally {
   /** Those that succeeded in time. */
   good: number
   goodMs: number
+  /** Those whose outcome is unknown, which includes writes whose error does not tell. */
+  unknown: number
   /** Those that have not ended. */
   pending: number
   /** By code. `late` counts successes after the deadline. */
@@ -49,7 +51,7 @@ const call: Call = kv === undefined
   ? (way === "http" ? connectHttp(endpoints[0]!) : connectEtcd(endpoints[0]!).calls)[name]!
   : (key) => load!.call(kv, key)
 
-const makeTally = (): Tally => ({ sent: 0, good: 0, goodMs: 0, pending: 0, errors: {} })
+const makeTally = (): Tally => ({ sent: 0, good: 0, goodMs: 0, unknown: 0, pending: 0, errors: {} })
 /** The key of each write that succeeded, and of each one that may have. */
 const writes: Record<"applied" | "unknown", Array<string>> = { applied: [], unknown: [] }
 let arrivals = makeTally()
@@ -66,6 +68,7 @@ const attempt = async (tally: Tally, make: Call, limitMs: number): Promise<boole
   } catch (error) {
     const { applied, code = String(error) } = error as Partial<Promises.DistKvError>
     tally.errors[code] = (tally.errors[code] ?? 0) + 1
+    if (applied === "unknown" || (applied === undefined && load?.countWrites)) tally.unknown++
     if (load?.countWrites && applied !== "no") writes.unknown.push(key)
     return false
   }

@@ -3,7 +3,8 @@
  * hundreds of kilobytes. That warms a small store quickly, but in a large one it evicts as much as it reads.
  *
  * So once the file outgrows the cache, a miss reads one page. The exceptions are large values, and scans for as long as
- * their pages turn out to be neighbours in the file, as they are after a restore or an import in key order.
+ * their pages turn out to be neighbours in the file, as they are after a restore or an import in key order. While
+ * most of the file fits in the cache, the first scans read ahead in any case, since they need the other pages later.
  */
 import type { MappedFile } from "@distkv/files/internal"
 import { readDiskWaitMs, timeRead } from "../io/DiskWaits.ts"
@@ -18,6 +19,8 @@ const judgedWaits = 8
 const retryWaits = 1024
 /** Scans that read this much without so many waits are cached, and need no system calls. */
 const cachedBytes = 64 * 1024 * 1024
+/** The first scans have as long to warm the cache as a disk of 100 MB/s takes to fill the memory. */
+const warmingBytesPerMs = 100_000
 
 export interface ReadAheadOptions {
   readonly memoryBytes: number
@@ -32,6 +35,8 @@ export class ReadAhead {
   private map: MappedFile | null = null
   /** The file's size at which its maps are looked up. LMDB makes a new one when the file outgrows the last. */
   private lookUpBytes: number
+  /** How much longer scans may wait for the disk without being judged. */
+  private warmingMs: number
   private isOn = true
   private openScans = 0
   /** Whether scans read ahead, and what they have read and waited since that was decided. */
@@ -40,10 +45,12 @@ export class ReadAhead {
   constructor(options: ReadAheadOptions) {
     this.options = options
     this.lookUpBytes = cacheShare * options.memoryBytes
+    this.warmingMs = options.memoryBytes / warmingBytesPerMs
   }
 
   /** Call it with the size of the file, at the start and after each commit. */
   resize(fileBytes: number): void {
+    if (fileBytes > this.options.memoryBytes) this.warmingMs = 0
     if (fileBytes <= this.lookUpBytes) return
     try {
       this.map = this.options.findMap()
@@ -102,9 +109,10 @@ export class ReadAhead {
     const waitMs = readDiskWaitMs()
     const result = timeRead(read)
     scans.bytes += measure(result)
+    this.warmingMs -= readDiskWaitMs() - waitMs
     if (scans.readsAhead && scans.bytes > cachedBytes) this.scans = { readsAhead: false, bytes: 0, waitsLeft: 1 }
     else if (readDiskWaitMs() > waitMs && --scans.waitsLeft === 0) {
-      const readsAhead = !scans.readsAhead || scans.bytes >= judgedWaits * payingBytes
+      const readsAhead = !scans.readsAhead || this.warmingMs > 0 || scans.bytes >= judgedWaits * payingBytes
       this.scans = { readsAhead, bytes: 0, waitsLeft: readsAhead ? judgedWaits : retryWaits }
     }
     return result

@@ -13,14 +13,14 @@ const row = { key: Buffer.alloc(24), value: Buffer.alloc(1000) }
 
 afterEach(() => void vi.restoreAllMocks())
 
-/** A file of 600 MiB in 1 GiB, on a clock that only misses advance. */
-const openLargeFile = () => {
+/** A file in 1 GiB of memory, on a clock that only misses advance. */
+const openLargeFile = (fileMiB = 1200) => {
   const kernel = { readsAhead: true, now: 0, misses: 0, missesWithReadAhead: 0, lookUps: 0 }
   vi.spyOn(performance, "now").mockImplementation(() => kernel.now)
   const setReadAhead = (isOn: boolean): void => void (kernel.readsAhead = isOn)
   const findMap = () => ({ bytes: ++kernel.lookUps * 2048 * MiB, setReadAhead })
   const readAhead = new ReadAhead({ memoryBytes: 1024 * MiB, findMap, warn: (message) => assert.fail(message) })
-  readAhead.resize(600 * MiB)
+  readAhead.resize(fileMiB * MiB)
   /** A miss brings three rows, or with read-ahead `neighbours`. */
   function* readRows(count: number, neighbours: number): Generator<typeof row> {
     for (let i = 0, cached = 0; i < count; i++, cached--) {
@@ -54,6 +54,12 @@ describe("a file that is larger than the cache", () => {
     const { kernel, readAhead, readRows } = openLargeFile()
     assert.lengthOf([...readAhead.scan(readRows(30_000, 3))], 30_000)
     assert.isBelow(kernel.missesWithReadAhead, kernel.misses / 100)
+  })
+
+  it("warms the cache for a limited time if most of the file fits", () => {
+    const { kernel, readAhead, readRows } = openLargeFile(800)
+    assert.lengthOf([...readAhead.scan(readRows(90_000, 3))], 90_000)
+    assert.closeTo(kernel.missesWithReadAhead, 11_000, 500)
   })
 
   it("closes the cursor of a scan that ends early", () => {

@@ -91,7 +91,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   /** Starts a job. With `"numbered"`, a write gets a key from a session of this client, and so can be repeated. */
   start(job: Job<L>, key?: IdempotencyKey | "numbered"): Pending<L> {
     const now = this.#startedAt = this.#timers.now()
-    const call = new Pending(job, key === "numbered" ? undefined : key, now)
+    const call = new Pending(job, key, now)
     if (this.#isClosed) {
       this.#finish(call, new Shutdown(), undefined)
       return call
@@ -105,8 +105,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     call.generation = this.#credentials.generation
     if (job.footprint !== undefined) call.turn = this.#order.enter(call, job.footprint)
     if (this.#sweepDueAt === null) this.#planSweep(now)
-    if (key === "numbered") this.#sessions.number(call)
-    else this.#advance(call, now)
+    if (this.#shedding.enterWindow(call)) this.#begin(call, now)
     return call
   }
 
@@ -115,6 +114,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     if (call.isOver) return
     call.isOver = true
     call.backlog?.leave(call.backlogNumber, call.wasServed)
+    call.window?.leave(call)
     this.#calls.delete(call)
     this.#waiting.delete(call)
     for (const attempt of call.attempts.splice(0)) attempt.giveUp()
@@ -181,6 +181,11 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     else this.#advance(call, now)
   }
 
+  #begin(call: Pending<L>, now: number): void {
+    if (call.isNumbered) this.#sessions.number(call)
+    else this.#advance(call, now)
+  }
+
   /** A write whose session has ended begins anew in another one, unless it may have been executed in the old one. */
   #renumber(call: Pending<L>, failure: Failure): void {
     this.#sessions.discard(call)
@@ -195,7 +200,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     call.dueAt = now
     if (now >= call.deadline) return hasGrace(call, now) ? undefined : this.#expire(call, now)
     if (isShed(call, now)) return this.#finish(call, tooLate, undefined)
-    if (call.isHeld) return
+    if (call.isHeld || call.awaitsWindow) return
     const { all } = this.#nodes
     if (call.attempts.length > 0 && !this.#needsAnother(call, now)) return
     const node = this.#wasServed || !this.#nodes.awaitsFirst(now) ? findNext(call, all, now) : null
@@ -293,8 +298,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     // Timers run before sockets are read, so the answers may be there already.
     this.#wasExcused = lateMs > pauseMs && !this.#wasExcused
     for (const node of lateMs > pauseMs ? this.#nodes.all : []) node.excuse(lateMs)
-    const hasLongQueue = this.#shedding.hasLongQueue(now)
-    for (const node of this.#nodes.all) node.noteLoad(hasLongQueue, now)
+    this.#shedding.sweep(this.#nodes.all, now, (call) => this.#begin(call, now))
     if (!this.#wasExcused) {
       this.#isStarved = false
       for (const call of this.#calls) if (call.dueAt <= now) this.#advance(call, now)

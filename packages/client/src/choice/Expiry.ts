@@ -19,7 +19,8 @@ export const noteExpiry = <L extends Probed>(
   client: { readonly wasServed: boolean; readonly hasFullSessions: boolean },
   now: number
 ): void => {
-  const { needsLeader, timeoutMs } = call.job
+  const { needsLeader } = call.job
+  const timeoutMs = Math.round(call.job.timeoutMs)
   const isServing = (node: KnownNode<L>): boolean => node.isConnected && node.canServe(needsLeader, now)
   for (const { isSent, node } of call.attempts) {
     if (!isSent && node.link.keepsOrder && isServing(node)) {
@@ -32,7 +33,8 @@ export const noteExpiry = <L extends Probed>(
     node.avoid(now)
   }
   if (call.failure !== null || call.attempts.length > 0) return
-  if ((call.hasQueued || (call.isHeld && client.hasFullSessions)) && nodes.some(isServing)) {
+  if (call.awaitsWindow) call.note(describeWait(timeoutMs, "other calls"))
+  else if ((call.hasQueued || (call.isHeld && client.hasFullSessions)) && nodes.some(isServing)) {
     call.note(describeWait(timeoutMs, "earlier writes"))
   } else if (!client.wasServed) {
     const urls = [...new Set(nodes.map(({ link }) => link.url))].join(", ") || "the endpoints"

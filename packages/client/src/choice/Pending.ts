@@ -84,6 +84,11 @@ export class Pending<L extends Probed> {
   /** The queue in which the call counts, and its number there. */
   backlog: Backlog | null = null
   backlogNumber = 0
+  /** The same for the window of calls under way. The number is 0 while the call waits for room. */
+  window: { leave(call: Pending<L>): void } | null = null
+  windowNumber = 0
+  /** True if the write is to get its key from a session. */
+  readonly isNumbered: boolean
   /** True once a node has given the final answer. */
   wasServed = false
   /** True while the write waits for a number. */
@@ -112,11 +117,16 @@ export class Pending<L extends Probed> {
   /** Set once an attempt may have taken effect. */
   doubt: Failure | null = null
 
-  constructor(job: Job<L>, key: IdempotencyKey | undefined, now: number) {
+  constructor(job: Job<L>, key: IdempotencyKey | "numbered" | undefined, now: number) {
     this.job = job
     this.deadline = now + job.timeoutMs
     this.kind = job.kind
-    this.key = key
+    this.isNumbered = key === "numbered"
+    this.key = key === "numbered" ? undefined : key
+  }
+
+  get awaitsWindow(): boolean {
+    return this.windowNumber === 0 && this.window !== null
   }
 
   get isWrite(): boolean {

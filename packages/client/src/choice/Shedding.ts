@@ -1,11 +1,15 @@
-/** Refuses the calls that a client makes in excess, before they are sent. That is certain, and costs no node anything. */
+/** Refuses the excess of a client before it is sent. That is certain, and costs no node anything. */
 import { Backlog, Overloaded, PacedRefusals } from "@distkv/core/internal/contract"
 import type { LoadGroup } from "../calls/Kinds.ts"
 import type { Probed, Timers } from "./Job.ts"
+import type { KnownNode } from "./KnownNode.ts"
 import type { Pending } from "./Pending.ts"
+import { SendWindow } from "./SendWindow.ts"
 
 /** Under overload, an admitted call waits for about this share of its timeout. */
 const waitShare = 1 / 8
+/** With less of its timeout left, a call would not get through a full window in time. */
+const minLeftShare = 1 / 8
 
 /** A flood gets thousands of these, so there is only one. */
 export const tooLate: Overloaded = new Overloaded({
@@ -17,6 +21,8 @@ export const tooLate: Overloaded = new Overloaded({
 export class Shedding<L extends Probed> {
   readonly refusals: PacedRefusals
   readonly #backlogs = new Map<LoadGroup, Backlog>()
+  readonly #reads = new SendWindow<L>()
+  readonly #writes = new SendWindow<L>()
 
   constructor(timers: Timers) {
     this.refusals = new PacedRefusals((ms, action) => timers.after(ms, action))
@@ -33,16 +39,27 @@ export class Shedding<L extends Probed> {
     return call.backlogNumber > 0
   }
 
-  /** True if the client's own calls explain why answers are late. */
-  hasLongQueue(now: number): boolean {
-    for (const backlog of this.#backlogs.values()) if (backlog.isLong(now)) return true
-    return false
+  /** False if the call must wait for `sweep`. All writes share a window, so that none overtakes another. */
+  enterWindow(call: Pending<L>): boolean {
+    return call.isWrite ? this.#writes.enter(call) : call.backlog === null || this.#reads.enter(call)
+  }
+
+  /** Sends the calls that have room, and tells the nodes whether the client's own calls explain their late answers. */
+  sweep(nodes: ReadonlyArray<KnownNode<L>>, now: number, send: (call: Pending<L>) => void): void {
+    let hasLongQueue = this.#reads.isClosed || this.#writes.isClosed
+    for (const backlog of this.#backlogs.values()) hasLongQueue ||= backlog.isLong(now)
+    for (const node of nodes) node.noteLoad(hasLongQueue, now)
+    const hasLeader = nodes.some(({ role }) => role === "leader" || role === "follower")
+    this.#reads.update(now, hasLeader, send)
+    this.#writes.update(now, hasLeader, send)
   }
 }
 
 /** True for a call that was admitted before the overload was known, and has since waited too long to be sent. */
 export const isShed = <L extends Probed>(call: Pending<L>, now: number): boolean => {
-  const { timeoutMs } = call.job
-  return call.deadline - now < (1 - 2 * waitShare) * timeoutMs && call.backlog?.isShedding(now, timeoutMs) === true &&
-    call.doubt === null && !call.attempts.some(({ isSent }) => isSent)
+  const { backlog, deadline, job: { timeoutMs } } = call
+  const leftShare = (deadline - now) / timeoutMs
+  if (backlog === null || leftShare > 1 - 2 * waitShare) return false
+  if (call.awaitsWindow && leftShare < minLeftShare) return true
+  return backlog.isShedding(now, timeoutMs) && call.doubt === null && !call.attempts.some(({ isSent }) => isSent)
 }

@@ -13,14 +13,13 @@ interface Start {
 
 const stepMs = 10
 
-/** The leader serves one call in each step, in order. Its link takes `window` calls, and the rest wait unsent. */
+/** The leader serves one call in each step, in order. */
 class Traffic {
   readonly scene = new Scene({ a: "leader", b: "follower", c: "follower" })
   readonly queue: Array<{ readonly attempt: Attempt; readonly at: number }> = []
   ends: Array<{ readonly outcome: string; readonly tookMs: number }> = []
   servedPerStep = 1
   latencyMs = 0
-  window = 200
 
   start({ group = "set", onEnd, timeoutMs = 5000 }: Start = {}): void {
     const { queue, scene } = this
@@ -33,10 +32,8 @@ class Traffic {
       group: group ?? undefined,
       send: (link, attempt) => {
         link.attempts.push(attempt)
-        if (link.url !== "a") return
-        const one = { attempt, at }
-        attempt.isSent = queue.push(one) <= this.window
-        attempt.abandon = () => void (attempt.isSent || queue.splice(queue.indexOf(one), 1))
+        attempt.isSent = true
+        if (link.url === "a") queue.push({ attempt, at: scene.time })
       },
       done: (failure) => {
         this.ends.push({ outcome: failure?._tag ?? "ok", tookMs: scene.time - at })
@@ -54,7 +51,6 @@ class Traffic {
       scene.run(stepMs)
       for (let i = 0; i < this.servedPerStep && queue.length > 0 && queue[0]!.at + this.latencyMs <= scene.time; i++) {
         queue.shift()!.attempt.succeed(null)
-        if (queue.length >= this.window) queue[this.window - 1]!.attempt.isSent = true
       }
     }
     return Object.fromEntries(Array.from(Map.groupBy(this.ends, (end) => end.outcome), ([k, all]) => [k, all.length]))
@@ -77,10 +73,10 @@ it.each([3, 10])("at %i times the capacity, the excess is refused unsent, and th
   assert.deepStrictEqual(traffic.run(5000, 0), { ok: 399 })
 })
 
-// fails-with: sends-calls-that-waited-too-long
+// fails-with: sends-calls-that-waited-too-long, client-has-no-window
 it("calls that were admitted before the overload was known are not sent at their last moment", () => {
   const traffic = new Traffic()
-  assert.hasAllKeys(traffic.run(8000, 20), ["ok", "Overloaded"])
+  assert.hasAllKeys(traffic.run(8000, 12), ["ok", "Overloaded"])
   assert.isBelow(traffic.longestMs, 4000)
 })
 
@@ -111,6 +107,34 @@ it("nor are the calls that pile up in an outage, although the queue had been gro
   assert.deepStrictEqual(traffic.run(3000, 3), {})
   traffic.servedPerStep = 100
   assert.hasAllKeys(traffic.run(1000, 3), ["ok"])
+})
+
+// fails-with: window-splits-a-burst
+it("a burst behind late calls leaves at once, since a slow disk takes it in one commit", () => {
+  const traffic = Object.assign(new Traffic(), { latencyMs: 1500, servedPerStep: Infinity })
+  traffic.run(500, 1)
+  traffic.run(10, 2000)
+  assert.deepStrictEqual(traffic.run(4000, 0), { ok: 2050 })
+})
+
+it("calls that wait for something else do not keep the window closed", () => {
+  const traffic = Object.assign(new Traffic(), { servedPerStep: 0 })
+  traffic.run(10, 100, { timeoutMs: 60_000 })
+  traffic.run(1000, 0)
+  traffic.queue.length = 0
+  traffic.servedPerStep = 100
+  assert.deepStrictEqual(traffic.run(500, 1), { ok: 50 })
+})
+
+it("a revocation does not overtake the writes that wait in the client", () => {
+  const traffic = new Traffic()
+  let earlier = 0
+  traffic.run(500, 5)
+  for (let i = 0; i < 10; i++) traffic.start({ onEnd: () => earlier++ })
+  const seen: Array<readonly [string, number]> = []
+  traffic.start({ group: null, onEnd: (outcome) => seen.push([outcome, earlier]) })
+  traffic.run(4000, 0)
+  assert.deepStrictEqual(seen, [["ok", 10]])
 })
 
 it("behind a slow link, shedding does not lower the rate ever further", () => {

@@ -1,5 +1,5 @@
 /** Refuses the excess of a client before it is sent. That is certain, and costs no node anything. */
-import { Backlog, Overloaded, PacedRefusals } from "@distkv/core/internal/contract"
+import { Backlog, Overloaded, PacedRefusals, shedRetryMs } from "@distkv/core/internal/contract"
 import type { LoadGroup } from "../calls/Kinds.ts"
 import type { Probed, Timers } from "./Job.ts"
 import type { KnownNode } from "./KnownNode.ts"
@@ -15,7 +15,7 @@ const minLeftShare = 1 / 8
 export const tooLate: Overloaded = new Overloaded({
   message: "this client makes calls like this one faster than they are served, so it was not sent; " +
     "try again later, or make fewer",
-  retryAfterMs: 500
+  retryAfterMs: shedRetryMs
 })
 
 export class Shedding<L extends Probed> {

@@ -17,6 +17,7 @@ import type { Feature } from "../domain/Features.ts"
 import { refusalText } from "../domain/Identity.ts"
 import { maxCommandBytes } from "../domain/LogEntry.ts"
 import { hasFeature } from "../domain/Membership.ts"
+import { shedRetryMs } from "../domain/overload/Backlog.ts"
 import { PacedRefusals } from "../domain/overload/PacedRefusals.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
@@ -49,7 +50,7 @@ const retryAfterMs = 100
 /** A flood gets thousands of these, so there is only one. */
 const tooLate = new Overloaded({
   message: "calls like this one arrive faster than this node serves them; try again later, or make fewer",
-  retryAfterMs: 500
+  retryAfterMs: shedRetryMs
 })
 /** A starved node refuses a write while others take this share of its timeout. */
 const starvedWaitShare = 1 / 3

@@ -24,8 +24,11 @@ const decay = 0.75
 const shortQueue = 4
 /** Shedding begins with a call that would wait for this share of its timeout. */
 const lateShare = 0.8
-/** It lasts for this long after a refusal, which is longer than a refused caller pauses. */
+/** It lasts for this long after a refusal, which outlasts the delay of `PacedRefusals`. */
 const sheddingMs = 1500
+
+/** The pause for a call that was shed. Locks and jobs retry by themselves, so a short one would multiply the load. */
+export const shedRetryMs = 2000
 
 export class Backlog {
   readonly #waitShare: number

@@ -41,7 +41,7 @@ const plays = findPlays(repository)
 const listChecks = ({ breaks, fails, name }) => [
   ...plays.filter(({ failsWith }) => failsWith.includes(name)).map(/** @returns {Check} */ (play) => {
     // The parts of a test's name that are computed at run time match anything.
-    const pattern = escapePattern(play.name).replace(/^$|\\\$\\\{.*?\\\}|%[sdifjo#]/g, ".*")
+    const pattern = escapePattern(play.name).replace(/^$|\\\$\\\{.*?\\\}|\\\$\w+|%[sdifjo#]/g, ".*")
     return play.kind === "script" ? { kind: "script", path: play.path } : { kind: "tests", path: play.path, pattern }
   }),
   ...fails.map((path) => /** @type {const} */ ({ kind: "tests", path })),

@@ -26,6 +26,8 @@ const list = (/** @type {string} */ text) => text.split(/[\s,:]+/).filter((word)
 const tag = /^\s*(?:\/\/|\*|#)?\s*(scenario|fails-with|bug):\s*(.+?)\s*$/
 const testBegins = /^\s*(?:it|test)(?:\.\w+)*\(/
 const anyString = /(["`])((?:(?!\1).)*)\1/
+/** A table or a condition comes before the test's name, and may have strings of its own. */
+const beforeName = /^\s*[\w.]+\.(?:each|for|runIf|skipIf)\(.*?\)\((?=\s*["`]|name\b)/s
 
 const listFiles = (/** @type {string} */ root) =>
   execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "-z"], { cwd: root, encoding: "utf8" })
@@ -41,7 +43,8 @@ const parseTests = (path, lines) => {
     const [, key, value] = tag.exec(line) ?? []
     if (key !== undefined && value !== undefined) tags = { ...tags, [key]: list(value) }
     if (!testBegins.test(line)) return
-    const name = anyString.exec(lines.slice(i, i + 3).join("\n"))?.[2] ?? ""
+    const call = lines.slice(i).join("\n").replace(beforeName, "")
+    const name = anyString.exec(call.split("\n", 3).join("\n"))?.[2] ?? ""
     const ids = [...(tags["scenario"] ?? []), ...list(first.exec(name)?.[1] ?? ""), ...list(last.exec(name)?.[1] ?? "")]
     const failsWith = tags["fails-with"] ?? []
     if (ids.length + failsWith.length > 0) plays.push({ path, name, kind: "test", ids, failsWith, bugs: [] })

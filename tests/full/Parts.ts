@@ -14,7 +14,7 @@ export interface Part {
   readonly name: string
   /** Shell commands, which must all succeed. `$SEED` is a fresh seed. */
   readonly commands: ReadonlyArray<string>
-  /** "root", "idle" if its time limits need an idle machine, and programs. Without them, it is skipped. */
+  /** Programs, and the conditions in `main.ts`, such as "idle" for time limits. Without them, it is skipped. */
   readonly needs?: ReadonlyArray<string>
   /** The expected duration of a long part that has never run. */
   readonly minutes?: number
@@ -39,7 +39,8 @@ const divide = <A>(items: ReadonlyArray<A>, size: number, make: (some: Array<A>)
 const read = (path: string): string => readFileSync(join(repository, path), "utf8")
 
 const signsOfPrograms = Object.entries({
-  "redis-server": /hasRedisServer|"redis-cli"/,
+  "redis-server 7.0.15": /hasRedisServer/,
+  "redis-cli": /"redis-cli"/,
   chromium: /chromiumFile/,
   promtool: /hasPromtool/,
   minio: /MinIO/
@@ -74,13 +75,21 @@ const misuse = "packages/server/test/admission/Misuse.long.test.ts"
 /** The other files that do more than in the gate. `Commands.ts` gives each command a process of its own. */
 const extendedFiles = testFiles.filter((file) =>
   file !== misuse && !seededFiles.includes(file) &&
-  (file.includes(".long.") || /\bisFull\b|DISTKV_TESTS|"(\.|.*\/process)\/Commands\.ts"/.test(read(file)))
+  (file.includes(".long.") || /\bisFull\b|"(\.|.*\/process)\/Commands\.ts"/.test(read(file)))
 )
 
+/** These skip tests without root, or without namespaces, which many machines allow only to root. */
+const rootFiles = testFiles.filter((file) =>
+  /If\(!?(isRoot|hasOwnPids|hasContainers)|getuid\?\.\(\) !== 0|"mknod"/.test(read(file))
+)
+
+const makeTestPart = (name: string, files: ReadonlyArray<string>): Part => {
+  const root = files.some((file) => rootFiles.includes(file)) ? ["root"] : []
+  return makePart(`extended-${name}`, `test --full ${files.join(" ")}`, ...root, ...listNeeds(files))
+}
+
 const extendedTests = [...Map.groupBy(extendedFiles, (file) => [findPackage(file), ...listNeeds([file])].join("-"))]
-  .flatMap(([name, files]) =>
-    divide(files, 5, (some) => makePart(`extended-${name}`, `test --full ${some.join(" ")}`, ...listNeeds(some)))
-  )
+  .flatMap(([name, files]) => divide(files, 5, (some) => makeTestPart(name, some)))
 
 const plays = findPlays(repository)
 
@@ -96,12 +105,16 @@ const mutants = [...Map.groupBy(readMutants().values(), ({ subject }) => subject
 const makeChaosPart = (name: string, args: string, ...needs: ReadonlyArray<string>): Part =>
   makePart(name, `chaos ${args}`, "root", "idle", ...needs)
 
+/** By command, or by command and scenario. */
 const chaosNeeds: Readonly<Record<string, ReadonlyArray<string>>> = {
   mixed: ["strace"],
   disks: ["strace"],
   platforms: ["minio"],
   client: ["nginx"],
-  access: ["chromium"]
+  access: ["chromium"],
+  "size cold": ["cgroup v1", "fincore"],
+  "size compared": ["cgroup v1", "fincore"],
+  "size ten-million": ["46 GB of disk"]
 }
 
 /** The commands whose scenarios are too many for one part, and the number for each slice. */
@@ -114,8 +127,10 @@ const chaosSlices = new Map([
 const chaosCommands = system(process.execPath, join(repository, "tests/chaos/main.ts"), "--list").trim().split("\n")
 
 const chaos = chaosCommands.flatMap((command) => {
-  const make = (only: ReadonlyArray<string>): Part =>
-    makeChaosPart(`chaos-${command}`, [command, ...only].join(" --only "), ...chaosNeeds[command] ?? [])
+  const make = (only: ReadonlyArray<string>): Part => {
+    const needs = [command, ...only.map((name) => `${command} ${name}`)].flatMap((key) => chaosNeeds[key] ?? [])
+    return makeChaosPart(`chaos-${command}`, [command, ...only].join(" --only "), ...needs)
+  }
   const slices = chaosSlices.get(command)
   return slices === undefined ? make([]) : divide(slices.names, slices.size, make)
 })
@@ -142,6 +157,8 @@ const simulations = Object.entries({ failovers: 200, replicas: 100, deployments:
 export const parts: ReadonlyArray<Part> = [
   ...extendedTests,
   makePart("extended-misuse", `test --full ${misuse}`, "idle"),
+  // The gate may have run as an ordinary user.
+  makeTestPart("root", rootFiles.filter((file) => !extendedFiles.includes(file))),
   ...seededTests,
   ...simulations,
   // Only a thousand seeds in one run can show that an event has become too rare.

@@ -1,6 +1,7 @@
 /** `npm run test:full`: the queue of all tests that are too long for the gate. */
 import { checkOut, findCommit, hasTool, releases, repository, runInGroup, system } from "@distkv/harness"
-import { mkdirSync, readFileSync, symlinkSync, writeFileSync } from "node:fs"
+import { existsSync, mkdirSync, readFileSync, statfsSync, symlinkSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { pathToFileURL } from "node:url"
 import { parseArgs } from "node:util"
@@ -52,10 +53,19 @@ const selectParts = (parts: ReadonlyArray<Part>): ReadonlyArray<Part> => {
   )
 }
 
-const isMet = (need: string): boolean => {
-  if (need === "root") return process.platform === "linux" && process.getuid?.() === 0
-  return need === "idle" || hasTool(need) || (need === "chromium" && Boolean(process.env["DISTKV_CHROMIUM"]))
+const readFreeBytes = ({ bavail, bsize } = statfsSync(tmpdir())): number => bavail * bsize
+
+const conditions: Readonly<Record<string, () => boolean>> = {
+  "idle": () => true,
+  "root": () => process.platform === "linux" && process.getuid?.() === 0,
+  "cgroup v1": () => existsSync("/sys/fs/cgroup/blkio/cgroup.procs"),
+  "46 GB of disk": () => readFreeBytes() >= 46e9,
+  "chromium": () =>
+    Boolean(process.env["DISTKV_CHROMIUM"]) || ["chromium", "google-chrome", "chromium-browser"].some(hasTool),
+  "redis-server 7.0.15": () => hasTool("redis-server") && system("redis-server", "--version").includes("v=7.0.15 ")
 }
+
+const isMet = (need: string): boolean => conditions[need]?.() ?? hasTool(need)
 
 const printStatus = (parts: ReadonlyArray<Part>): void => {
   const [version, commit] = [...releases].at(-1)!

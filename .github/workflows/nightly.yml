@@ -13,7 +13,7 @@ jobs:
     timeout-minutes: 360
     container:
       image: node:24-bookworm # the judges and the check of deploy need Debian 12
-      options: --privileged --init # for namespaces and mounts
+      options: --privileged --init --cgroupns=host # for namespaces, mounts and cgroups
     steps:
       - uses: actions/checkout@v4
         with:
@@ -29,7 +29,11 @@ jobs:
           micromamba create -y -p "$RUNNER_TEMP/tools" -c conda-forge docker-compose etcd \
             kubernetes-client=1.34 kubernetes-server=1.34 minio-server
           echo "$RUNNER_TEMP/tools/bin" >> "$GITHUB_PATH"
-      - run: npm run test:full -- --minutes 300
+      # Tests limit nodes in cgroups below their own. With version 2, only processes of the root cgroup can do that.
+      - run: |
+          echo $$ > /sys/fs/cgroup/cgroup.procs
+          echo "+cpu +io +memory" > /sys/fs/cgroup/cgroup.subtree_control
+          npm run test:full -- --minutes 300
         timeout-minutes: 340
       - if: always()
         uses: actions/upload-artifact@v4

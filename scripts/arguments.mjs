@@ -14,19 +14,27 @@ export const endWithUsage = (usage, mistake) => {
 }
 
 /**
- * Parses the options, and exits if they are invalid.
+ * Parses the options and the words between them, and exits if they are invalid.
  * @template {import("node:util").ParseArgsOptionsConfig} O
  * @param {string} usage
  * @param {O} options
  */
-export const readArguments = (usage, options) => {
+export const readCommandLine = (usage, options, allowPositionals = true) => {
   if (process.argv.slice(2).some((word) => word === "--help" || word === "-h")) endWithUsage(usage)
   try {
-    return parseArgs({ options }).values
+    return parseArgs({ options, allowPositionals })
   } catch (error) {
     return endWithUsage(usage, /** @type {Error} */ (error).message)
   }
 }
+
+/**
+ * The same for a command that takes only options.
+ * @template {import("node:util").ParseArgsOptionsConfig} O
+ * @param {string} usage
+ * @param {O} options
+ */
+export const readArguments = (usage, options) => readCommandLine(usage, options, false).values
 
 /**
  * Parses an option's value as a non-negative number.

@@ -1,9 +1,9 @@
 /** `npm run deploy:check`: checks the files in `deploy` with their real parsers, and runs them as processes. */
-import { atExit, describeError, endAll, readOutput } from "@distkv/harness"
-import { existsSync, mkdirSync, mkdtempSync, rmSync } from "node:fs"
+import { atExit, describeError, endAll, hasTool, readOutput } from "@distkv/harness"
+import { mkdirSync, mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { delimiter, join } from "node:path"
-import { parseArgs } from "node:util"
+import { join } from "node:path"
+import { endWithUsage, readCommandLine } from "../../scripts/arguments.mjs"
 import { readCompose } from "./Compose.ts"
 import { type ControlPlane, startControlPlane } from "./ControlPlane.ts"
 import type { Site } from "./Deployment.ts"
@@ -16,7 +16,7 @@ import { checkRedisOnCompose, checkRunOnCompose, checkService } from "./Service.
 import { readSystemd } from "./Systemd.ts"
 import { runTrial } from "./Trial.ts"
 
-const help = `usage: npm run deploy:check -- [CHECK …] [options]
+const usage = `npm run deploy:check -- [CHECK …] [options]
 
 Checks the files in deploy with their real parsers, and runs three replicas of each as processes. Default: all of
 
@@ -76,22 +76,7 @@ const platforms = new Map<string, Platform>([
   ["systemd", { programs: ["systemd-analyze", "curl"], check: async (site) => runTrial(site, await readSystemd(site)) }]
 ])
 
-const refuse = (mistake: string): never => {
-  console.error(`${mistake}\n\n${help}`)
-  return process.exit(2)
-}
-
-const readArguments = () => {
-  const options = { help: { type: "boolean" }, keep: { type: "boolean" }, packed: { type: "string" } } as const
-  try {
-    return parseArgs({ options, allowPositionals: true })
-  } catch (error) {
-    return refuse((error as Error).message)
-  }
-}
-
-const isInstalled = (program: string): boolean =>
-  (process.env["PATH"] ?? "").split(delimiter).some((folder) => existsSync(join(folder, program)))
+const refuse = (mistake: string): never => endWithUsage(usage, mistake)
 
 const checkAll = async (directory: string, chosen: ReadonlyMap<string, Platform>, packed?: string): Promise<void> => {
   console.log("image")
@@ -111,11 +96,7 @@ const checkAll = async (directory: string, chosen: ReadonlyMap<string, Platform>
   }
 }
 
-const { positionals, values } = readArguments()
-if (values.help) {
-  console.log(help)
-  process.exit(0)
-}
+const { positionals, values } = readCommandLine(usage, { keep: { type: "boolean" }, packed: { type: "string" } })
 const chosen = positionals.length === 0
   ? platforms
   : new Map(positionals.map((name) => [name, platforms.get(name) ?? refuse(`there is no check ${name}`)]))
@@ -128,7 +109,7 @@ const needed = new Set([
   "unshare",
   ...[...chosen.values()].flatMap(({ programs }) => programs)
 ])
-const missing = [...needed].filter((program) => !isInstalled(program))
+const missing = [...needed].filter((program) => !hasTool(program))
 if (missing.length > 0) refuse(`these programs are missing: ${missing.join(", ")}`)
 if (process.getuid?.() !== 0) refuse("only root can create the namespaces")
 

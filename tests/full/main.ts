@@ -4,8 +4,7 @@ import { existsSync, mkdirSync, readFileSync, statfsSync, symlinkSync, writeFile
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { pathToFileURL } from "node:url"
-import { parseArgs } from "node:util"
-import { endWithUsage, parseNumber } from "../../scripts/arguments.mjs"
+import { endWithUsage, parseNumber, readCommandLine } from "../../scripts/arguments.mjs"
 import type * as Parts from "./Parts.ts"
 import type { Part } from "./Parts.ts"
 import { chooseParts, runQueue } from "./Queue.ts"
@@ -21,18 +20,9 @@ such as chaos stands for all parts that begin with it. The results go to tests/f
   --status       only list the parts that have not passed since the last release
   --list         only list the parts with their commands, in the order in which they are due`
 
-const readCommandLine = () => {
-  if (process.argv.includes("--help")) endWithUsage(usage)
-  const flag = { type: "boolean", default: false } as const
-  const options = { minutes: { type: "string" }, background: flag, status: flag, list: flag } as const
-  try {
-    return parseArgs({ options, allowPositionals: true })
-  } catch (error) {
-    return endWithUsage(usage, (error as Error).message)
-  }
-}
-
-const { positionals: words, values: { background, list, minutes, status } } = readCommandLine()
+const flag = { type: "boolean", default: false } as const
+const options = { minutes: { type: "string" }, background: flag, status: flag, list: flag } as const
+const { positionals: words, values: { background, list, minutes, status } } = readCommandLine(usage, options)
 const seconds = minutes === undefined ? Infinity : 60 * parseNumber(usage, "minutes", minutes)
 const recordFile = join(import.meta.dirname, "record.txt")
 /** A command that takes longer has failed. Otherwise one that hangs would stay the oldest, and block the queue. */

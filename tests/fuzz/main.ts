@@ -3,9 +3,8 @@ import { type Command, start } from "@distkv/harness"
 import { once } from "node:events"
 import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
 import { join, sep } from "node:path"
-import { parseArgs } from "node:util"
 import { build } from "rolldown"
-import { endWithUsage, parseNumber } from "../../scripts/arguments.mjs"
+import { endWithUsage, parseNumber, readCommandLine } from "../../scripts/arguments.mjs"
 import { installJazzer } from "./Jazzer.ts"
 import { loadHarness, type Target, targets } from "./Targets.ts"
 
@@ -21,19 +20,14 @@ ${targets.map(({ about, name }) => `  ${name.padEnd(15)} ${about}`).join("\n")}`
 /** The bounds of one input, and of the process with the fuzzer's own memory. */
 const limits = { ms: 10_000, megabytes: 1024 }
 
-const readCommandLine = (): { chosen: ReadonlyArray<Target>; seconds: number; replay: string | undefined } => {
-  if (process.argv.includes("--help")) endWithUsage(usage)
+const readChoices = (): { chosen: ReadonlyArray<Target>; seconds: number; replay: string | undefined } => {
   const find = (name: string): Target =>
     targets.find((one) => one.name === name) ?? endWithUsage(usage, `there is no parser ${name}`)
-  try {
-    const options = { seconds: { type: "string", default: "600" }, replay: { type: "string" } } as const
-    const { positionals, values: { replay, seconds } } = parseArgs({ options, allowPositionals: true })
-    if (replay !== undefined && positionals.length !== 1) endWithUsage(usage, "--replay needs one name")
-    const chosen = positionals.length > 0 ? positionals.map(find) : targets
-    return { chosen, seconds: Math.max(1, parseNumber(usage, "seconds", seconds)), replay }
-  } catch (error) {
-    return endWithUsage(usage, (error as Error).message)
-  }
+  const options = { seconds: { type: "string", default: "600" }, replay: { type: "string" } } as const
+  const { positionals, values: { replay, seconds } } = readCommandLine(usage, options)
+  if (replay !== undefined && positionals.length !== 1) endWithUsage(usage, "--replay needs one name")
+  const chosen = positionals.length > 0 ? positionals.map(find) : targets
+  return { chosen, seconds: Math.max(1, parseNumber(usage, "seconds", seconds)), replay }
 }
 
 /** Only the bundle is instrumented, so Effect stays outside it. */
@@ -74,7 +68,7 @@ const fuzz = async (jazzer: Command, target: Target, seconds: number): Promise<b
   return hasPassed
 }
 
-const { chosen, replay, seconds } = readCommandLine()
+const { chosen, replay, seconds } = readChoices()
 if (replay === undefined) {
   const jazzer = await installJazzer()
   let failed = 0

@@ -5,6 +5,7 @@ import { basename, join } from "node:path"
 import { pathToFileURL } from "node:url"
 import { Worker } from "node:worker_threads"
 import type { JsonTestResults } from "vitest/node"
+import { escapePattern } from "./list.mjs"
 
 export type Check =
   /** The tests of a file whose names match the pattern, or all. */
@@ -19,8 +20,6 @@ export interface Outcome {
   /** The single test or seed that did not pass. */
   readonly killer?: Check
 }
-
-export const escapePattern = (text: string): string => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")
 
 /** A seed that takes more CPU time than this is stuck. On a busy machine, the clock would blame healthy seeds. */
 const stuckAfterMs = 120_000

@@ -82,7 +82,7 @@ export const readMutants = () => {
   return mutants
 }
 
-const escaped = (/** @type {string} */ text) => text.replace(/[.*+?^${}()|[\]\\/]/g, "\\$&")
+export const escapePattern = (/** @type {string} */ text) => text.replace(/[.*+?^${}()|[\]\\]/g, "\\$&")
 
 /**
  * The changed files. Throws if the text of a change does not occur exactly once.
@@ -95,7 +95,7 @@ export const mutate = ({ changes, name }, read) => {
   const files = new Map()
   for (const { from, path, to } of changes) {
     const source = files.get(path) ?? read(path)
-    const pattern = new RegExp(from.trim().split(/\s+/).map(escaped).join("\\s+"), "g")
+    const pattern = new RegExp(from.trim().split(/\s+/).map(escapePattern).join("\\s+"), "g")
     const places = source.match(pattern)?.length ?? 0
     if (from.trim() === "" || places !== 1) throw new Error(`the mutant ${name} fits ${places} places of ${path}`)
     files.set(path, source.replace(pattern, () => to.trim()))

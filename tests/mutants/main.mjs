@@ -6,9 +6,8 @@ import { availableParallelism } from "node:os"
 import { join } from "node:path"
 import { endWithUsage, parseNumber, readArguments } from "../../scripts/arguments.mjs"
 import { findPlays } from "../simulation/scenarios/tests.mjs"
-import { escapePattern } from "./Checks.ts"
 import { Judge } from "./Judge.ts"
-import { mutate, readMutants } from "./list.mjs"
+import { escapePattern, mutate, readMutants } from "./list.mjs"
 import { TreeCopy } from "./TreeCopy.ts"
 
 /** @import { Check } from "./Checks.ts" */

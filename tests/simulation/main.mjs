@@ -1,28 +1,5 @@
 #!/usr/bin/env node
-// Runs simulated clusters, one per seed, on all cores:
-//
-//   npm run sim -- [--seeds N] [--minutes M] [--from S] [--nodes N] [--ms N] [--off class,class] [--no-shrink]
-//   npm run sim -- --hours H
-//   npm run sim -- --seeds N --twice
-//   npm run sim -- --power-cuts N
-//   npm run sim -- --failovers [--seeds N] [--from S]
-//   npm run sim -- --replay TOKEN
-//   npm run sim -- --bucket | --deployments [--seeds N] [--minutes M] [--from S] | [--replay SEED]
-//   npm run sim -- --replicas [--founding] [--seeds N] [--minutes M] [--from S] | [--replay SEED]
-//   npm run sim -- --replacements N [--from S]
-//   npm run sim -- --clients [--seeds N] [--from S] | [--replay SEED]
-//
-// Without `--seeds`, it runs until it reaches the given minutes, simulated hours or power cuts. `--twice` runs each
-// seed twice and compares the two executions. A thousand runs or more must also cover every class of faults, every
-// change of role, and every message in every role.
-//
-// A seed determines its whole run. The first violation of an invariant is shrunk, and printed with its last events and
-// the command that replays it. The exit status is then 1. `--replay` runs one token and prints its full timeline.
-//
-// `--replicas` runs identical replicas, which found and keep their cluster, on one core; with `--founding` only until
-// it is whole. `--replacements` replaces three replicas so often. `--clients` runs the client against nodes that fail.
-// `--bucket` runs ephemeral replicas with a continuous backup, through deployments and takeovers.
-// `--deployments` closes replicas without a backup, at any moment and in any order.
+// Runs simulated clusters, one per seed, on all cores.
 import { spawnSync } from "node:child_process"
 import { availableParallelism } from "node:os"
 import { fileURLToPath } from "node:url"
@@ -30,9 +7,28 @@ import { parseNumber, readArguments } from "../../scripts/arguments.mjs"
 import { Pool } from "./pool.mjs"
 import { Totals } from "./totals.mjs"
 
-const usage = "npm run sim -- [--seeds N] [--minutes M] [--hours H] [--from S] [--nodes N] [--ms N] " +
-  "[--off class,class] [--workers N] [--no-shrink] [--twice] | --power-cuts N | --failovers | --replay TOKEN | " +
-  "--replicas [--founding] | --replacements N | --bucket | --deployments | --clients"
+const usage = `npm run sim -- [--seeds N] [--minutes M] [--from S] [--nodes N] [--ms N] [--off class,class]
+       npm run sim -- --hours H [--workers N] [--no-shrink]
+       npm run sim -- --seeds N --twice
+       npm run sim -- --power-cuts N
+       npm run sim -- --failovers [--seeds N] [--from S]
+       npm run sim -- --replay TOKEN
+       npm run sim -- --bucket | --deployments [--seeds N] [--minutes M] [--from S] | [--replay SEED]
+       npm run sim -- --replicas [--founding] [--seeds N] [--minutes M] [--from S] | [--replay SEED]
+       npm run sim -- --replacements N [--from S]
+       npm run sim -- --clients [--seeds N] [--from S] | [--replay SEED]
+
+Without --seeds, it runs until it reaches the given minutes, simulated hours or power cuts. --twice runs each
+seed twice and compares the two executions. A thousand runs or more must also cover every class of faults, every
+change of role, and every message in every role.
+
+A seed determines its whole run. The first violation of an invariant is shrunk, and printed with its last events and
+the command that replays it. The exit status is then 1. --replay runs one token and prints its full timeline.
+
+--replicas runs identical replicas, which found and keep their cluster, on one core; with --founding only until
+it is whole. --replacements replaces three replicas so often. --clients runs the client against nodes that fail.
+--bucket runs ephemeral replicas with a continuous backup, through deployments and takeovers.
+--deployments closes replicas without a backup, at any moment and in any order.`
 
 const options = readArguments(usage, {
   seeds: { type: "string" },
@@ -166,7 +162,7 @@ const many = async () => {
   if (options.twice) {
     console.log(`${totals.runs} seeds run twice: ${totals.violations === 0 ? "identical" : "NOT identical"}`)
   }
-  for (const violated of totals.violated) console.log(violated)
+  for (const report of bad) console.log(line(report))
   const first = bad.sort((a, b) => a.simulatedMs - b.simulatedMs)[0]
   if (first !== undefined) {
     print(options["no-shrink"] || first.violation?.invariant === "I26" ? first : await shrink(pool, first))

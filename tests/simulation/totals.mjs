@@ -1,6 +1,5 @@
 // The totals of many simulated runs.
 import { addCounts, missingFrom } from "@distkv/simulator/internal"
-import { performance } from "node:perf_hooks"
 
 /** @typedef {import("../../packages/simulator/src/Simulation.ts").SimReport} SimReport */
 
@@ -22,17 +21,7 @@ export class Totals {
     this.began = performance.now()
     this.runs = 0
     this.violations = 0
-    this.sums = {
-      simulatedMs: 0,
-      countedMs: 0,
-      calls: 0,
-      answered: 0,
-      elections: 0,
-      leaderChanges: 0,
-      crashes: 0,
-      powerCuts: 0,
-      entries: 0
-    }
+    this.sums = /** @type {Record<typeof added[number], number>} */ (Object.fromEntries(added.map((name) => [name, 0])))
     /** @type {Map<string, number>} */
     this.faults = new Map()
     /** @type {Map<string, number>} */
@@ -42,17 +31,12 @@ export class Totals {
     /** @type {Map<string, number>} */
     this.happenings = new Map()
     this.slowest = { token: "", recovery: 0 }
-    /** The violations, as `token: invariant message`. @type {Array<string>} */
-    this.violated = []
   }
 
   /** @param {SimReport} report */
   add(report) {
     this.runs++
-    if (report.violation !== null) {
-      this.violations++
-      this.violated.push(`${report.token}: ${report.violation.invariant} ${report.violation.message.split("\n")[0]}`)
-    }
+    if (report.violation !== null) this.violations++
     for (const name of added) this.sums[name] += report[name]
     addCounts(this.faults, report.faults)
     addCounts(this.transitions, report.transitions)

@@ -7,8 +7,7 @@
 //   npm run scenarios -- --traces [name …] runs scripts and rewrites their traces
 import { spawnSync } from "node:child_process"
 import { existsSync, readFileSync } from "node:fs"
-import { dirname, join } from "node:path"
-import { fileURLToPath } from "node:url"
+import { join } from "node:path"
 import { endWithUsage } from "../../../scripts/arguments.mjs"
 import { mutate, readMutants } from "../../mutants/list.mjs"
 import { missingBugs } from "./bugs.mjs"
@@ -16,7 +15,7 @@ import { readCatalogue } from "./catalogue.mjs"
 import { formatTable } from "./table.mjs"
 import { findPlays } from "./tests.mjs"
 
-const root = join(dirname(fileURLToPath(import.meta.url)), "..", "..", "..")
+const root = join(import.meta.dirname, "..", "..", "..")
 
 /** @import { Mutant } from "../../mutants/list.mjs" */
 

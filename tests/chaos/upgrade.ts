@@ -132,7 +132,8 @@ const stop = async (name: string): Promise<void> => {
 }
 
 const acknowledged = new Map<string, string>()
-const load = { isOver: false, failed: 0, longestGapMs: 0 }
+const clients = [0, 1, 2]
+const load = { isOver: false, interruptions: 0, failed: 0, longestGapMs: 0 }
 
 /** Writes new keys through the running nodes in turn, and records the acknowledged ones. */
 const write = async (client: number): Promise<void> => {
@@ -153,6 +154,7 @@ const write = async (client: number): Promise<void> => {
 /** Restarts a node with another build. Writes must succeed in every mix of builds. */
 const restart = async (name: string, build: Build): Promise<void> => {
   const { leader } = await readCluster(name)
+  load.interruptions++
   await stop(name)
   await launch(name, build)
   const goal = acknowledged.size + 50
@@ -162,6 +164,7 @@ const restart = async (name: string, build: Build): Promise<void> => {
 }
 
 const transfer = async (to: string): Promise<void> => {
+  load.interruptions++
   const reply = await request("n1", "/v1/cluster/transfer", {
     method: "POST",
     headers: { "content-type": "application/json" },
@@ -221,7 +224,7 @@ const startOldCluster = async (): Promise<void> => {
 /** Each build leads and follows the other. */
 const upgrade = async (): Promise<void> => {
   const before = await listAcceptedCalls("n1")
-  const clients = [0, 1, 2].map(write)
+  const writing = clients.map(write)
   await restart("n3", "new")
   await transfer("n3")
   await restart("n2", "new")
@@ -234,7 +237,10 @@ const upgrade = async (): Promise<void> => {
   await transfer("n2")
   await sleep(3000)
   load.isOver = true
-  await Promise.all(clients)
+  await Promise.all(writing)
+  // An orderly stop or a transfer may cost each client the one write that it has in progress.
+  const mostFailed = clients.length * load.interruptions
+  if (load.failed > mostFailed) fail(`${load.failed} writes failed, but at most ${mostFailed} may`)
 }
 
 const checkNewFeatures = async (): Promise<void> => {

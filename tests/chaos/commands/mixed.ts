@@ -50,6 +50,7 @@ const options = {
 const timeoutMs = 1000
 /** A client waits a little beyond its call's deadline, and longer on a busy machine. */
 const settledWithinMs = timeoutMs + 4000
+const calmMs = 3000
 const minWritesPerSecond = 500
 const smallDiskMebibytes = 1024
 /** With small logs, some node must have installed a snapshot after this many faults. */
@@ -128,6 +129,22 @@ const advanceEpoch = ({ nodes }: Cluster, progress: Progress): void => {
   for (const node of nodes) node.send({ _tag: "Epoch", epoch })
 }
 
+/** Any call may fail during a fault. Afterwards, all nodes must answer all their calls for `calmMs`. */
+const waitUntilNoCallFails = async (cluster: Cluster, progress: Progress): Promise<void> => {
+  const { writes } = progress
+  await until(`no call fails for ${calmMs} ms after the last fault`, 60_000, async () => {
+    const first = cluster.calls.length
+    advanceEpoch(cluster, progress)
+    await sleep(calmMs)
+    const calls = cluster.calls.slice(first)
+    const codes = calls.flatMap(({ outcome }) => outcome._tag === "Answered" ? [] : outcome.code)
+    if (codes.length > 0) throw new Error(`${codes.length} of ${calls.length} failed: ${[...new Set(codes)].join()}`)
+    return new Set(calls.map(({ node }) => node)).size === cluster.nodes.length || undefined
+  }, 0).catch((error: unknown) => progress.problems.push(describeError(error)))
+  // The reported rate is that among faults.
+  progress.writes = writes
+}
+
 /**
  * Runs the load of one round. Injects at least one fault, and more until the time is over or there were enough kills.
  */
@@ -157,6 +174,7 @@ const runRound = async (context: FaultContext, plan: Plan, progress: Progress, r
   progress.loadMs += performance.now() - began
   cluster.network.heal()
   for (const node of cluster.nodes) if (!node.alive) await cluster.launch(node)
+  if (progress.problems.length === 0) await waitUntilNoCallFails(cluster, progress)
   await cluster.stopLoad()
   await cluster.waitForVoters(60_000)
 }

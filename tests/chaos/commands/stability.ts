@@ -4,7 +4,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 import type { ChaosNode } from "../cluster/ChaosNode.ts"
 import { Cluster } from "../cluster/Cluster.ts"
 import { commonHelp, parsePositive, prepareRun, readOptions } from "../run/Options.ts"
-import { atMost, conclude, type Figure } from "../run/Report.ts"
+import { atMost, conclude, type Figure, isPassed } from "../run/Report.ts"
 
 const help = `npm run chaos -- stability [options]: the leader must not change while one follower has faults
 
@@ -111,16 +111,20 @@ export const stability = async (args: ReadonlyArray<string>): Promise<void> => {
       const before = await cluster.waitForLeader(30_000)
       const [follower] = others(cluster, before.node)
       if (follower === undefined) break
+      const first = cluster.calls.length
       await run(cluster, before.node, follower, ms)
       const after = await cluster.waitForLeader(30_000)
       // Every campaign starts a term, so the term also shows if leadership moved away and back.
       figures.push(atMost(`${name}: new terms`, after.term - before.term, 0, ""))
+      const calls = cluster.calls.slice(first).filter(({ node }) => node === before.node.index)
+      const failed = calls.filter(({ outcome }) => outcome._tag !== "Answered")
+      figures.push(atMost(`${name}: failed writes at the leader`, failed.length, 0, ""))
       console.log(`  ${name}: term ${before.term} of ${before.node.id}, then ${after.term} of ${after.node.id}`)
     } catch (error) {
       problems.push(`${name}: ${describeError(error)}`)
     }
   }
-  if (problems.length > 0) config.keep()
+  if (!isPassed({ figures, problems })) config.keep()
   conclude({
     command: "stability",
     seed: config.seed,

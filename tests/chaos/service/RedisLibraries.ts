@@ -142,7 +142,7 @@ class Libraries {
       atMost(`${launcher}: stored as failed`, failed, 0, ""),
       atMost(`${launcher}: added twice`, completed + failed - added, 0, ""),
       atLeast(`${launcher}: ended while cut off`, endedInCuts, 2 * queues.length * handlersPerQueue, ""),
-      info(`${launcher}: error events`, errors, "")
+      atMost(`${launcher}: error events`, errors, 0, "")
     ]
   }
 

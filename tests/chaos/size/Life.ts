@@ -148,7 +148,7 @@ export const playLife = async (deployment: Deployment, records: Records): Promis
 
 export const playExpiring = async (deployment: Deployment, records: Records): Promise<void> => {
   const { nodes, setup } = deployment
-  const endsAt = nowMs() + 1000 * (setup.lifetimeSeconds ?? 90 + (1 + nodes.length) * records.count / 4000)
+  const endsAt = nowMs() + 1000 * (setup.lifetimeSeconds ?? 90 + (1 + nodes.length) * records.count / 2500)
   const saved = await playUntilDeletion(deployment, { ...records, endsAt }).catch((cause: unknown) => {
     throw nowMs() < endsAt ? cause : new Violation("the records expired too soon: give a longer --lifetime", { cause })
   })

@@ -24,7 +24,7 @@ The stores are large, so without --keep only the logs remain after a failure.
   --nodes N        1 or 3 (the default), where a scenario has a choice
   --container MIB  the memory of each node (default 1024)
   --iops N         the reads, and the writes, of a throttled disk (default 3000)
-  --lifetime S     from the start of expiring until its records end (default: 590 for one node, 1090 for three)
+  --lifetime S     from the start of expiring until its records end (default: 890 for one node, 1690 for three)
   --timeout MS     of the bystander's writes, for a busy machine (default: the product's)
   --election-timeout MS  the same for the servers' elections
 ${describeSeries(scenarios)}`

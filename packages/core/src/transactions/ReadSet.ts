@@ -3,10 +3,10 @@
  *
  * Invariant (I223): each answer that the function got from the store is covered by a guard.
  */
-import { countBefore } from "../domain/calls/SortedKeys.ts"
 import type { UnchangedRange } from "../domain/calls/UnchangedRange.ts"
 import { compareKeys, type Entry } from "../domain/Entry.ts"
 import { intersect, isWithin, type KeyInterval } from "../domain/KeyInterval.ts"
+import { partition } from "../domain/order/Partition.ts"
 import { maxTxnEntries } from "../domain/Txn.ts"
 import { Guard } from "../Txn.ts"
 
@@ -57,7 +57,7 @@ export class ReadSet {
     // A neighbour outside of `asked` may lie in another prefix of the caller's token, and no guard can span both.
     const joins = (range: ListedRange): boolean =>
       reaches(range, part) && reaches(part, range) && intersect(range, asked) !== null
-    const first = countBefore(ranges, (range) => compareKeys(range.from, part.from) < 0 && !joins(range))
+    const first = partition(ranges, (range) => compareKeys(range.from, part.from) < 0 && !joins(range))
     let end = first
     for (; end < ranges.length && joins(ranges[end]!); end++) {
       this.listedCount -= ranges[end]!.keys.size
@@ -105,7 +105,7 @@ export class ReadSet {
 
   private findRange(key: string): ListedRange | undefined {
     if (this.ranges.length === 0) return undefined
-    const range = this.ranges[countBefore(this.ranges, ({ to }) => to !== null && compareKeys(to, key) <= 0)]
+    const range = this.ranges[partition(this.ranges, ({ to }) => to !== null && compareKeys(to, key) <= 0)]
     return range !== undefined && isWithin(range, key) ? range : undefined
   }
 }

@@ -1,17 +1,7 @@
 /** Finds the keys of a txn that lie in a range, without comparing each key with each range. */
 import { compareKeys } from "../Entry.ts"
 import type { KeyInterval } from "../KeyInterval.ts"
-
-/** The number of leading elements that are `isBefore`, by binary search. */
-export const countBefore = <A>(sorted: ReadonlyArray<A>, isBefore: (element: A) => boolean): number => {
-  let [low, high] = [0, sorted.length]
-  while (low < high) {
-    const middle = (low + high) >> 1
-    if (isBefore(sorted[middle]!)) low = middle + 1
-    else high = middle
-  }
-  return low
-}
+import { partition } from "../order/Partition.ts"
 
 export class SortedKeys<K extends string> {
   private readonly sorted: Array<K> = []
@@ -32,6 +22,6 @@ export class SortedKeys<K extends string> {
   }
 
   private rank(key: string): number {
-    return countBefore(this.sorted, (other) => compareKeys(other, key) < 0)
+    return partition(this.sorted, (other) => compareKeys(other, key) < 0)
   }
 }

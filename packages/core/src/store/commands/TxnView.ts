@@ -5,10 +5,11 @@
  *
  * Invariant: each key is changed at most once. So a range that was deleted stays empty, and later operations skip it.
  */
-import { countBefore, SortedKeys } from "../../domain/calls/SortedKeys.ts"
+import { SortedKeys } from "../../domain/calls/SortedKeys.ts"
 import { compareKeys, type Entry, type Key, withoutValue } from "../../domain/Entry.ts"
 import { intersect, type KeyInterval } from "../../domain/KeyInterval.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
+import { partition } from "../../domain/order/Partition.ts"
 import type { Revision } from "../../domain/Position.ts"
 import { isAttachingSet, type SetFlaw, type TxnOperationOf } from "../../domain/Txn.ts"
 import type { Scan, StoredMetadata } from "../../ports/StateStore.ts"
@@ -173,8 +174,8 @@ export class TxnView {
   /** The indexes of the uncleared parts that overlap an interval. */
   private findUncleared({ from, to }: KeyInterval): readonly [first: number, end: number] {
     return [
-      countBefore(this.uncleared, (part) => part.to !== null && compareKeys(part.to, from) <= 0),
-      countBefore(this.uncleared, (part) => to === null || compareKeys(part.from, to) < 0)
+      partition(this.uncleared, (part) => part.to !== null && compareKeys(part.to, from) <= 0),
+      partition(this.uncleared, (part) => to === null || compareKeys(part.from, to) < 0)
     ]
   }
 

@@ -135,7 +135,7 @@ export { Spans, writeTraceparent } from "./Spans.ts"
 export { TimeSkips } from "./TimeSkips.ts"
 export type { Attempt } from "./transactions/Attempt.ts"
 export { AttemptCollection } from "./transactions/AttemptCollection.ts"
-export { runWithSlipChecks } from "./transactions/Slips.ts"
+export { describeOuterWrites, runWithSlipChecks } from "./transactions/Slips.ts"
 export { Transaction, type TransactionRunner } from "./transactions/Transaction.ts"
 export type {
   TransactionCollection,

@@ -1,7 +1,16 @@
 /** Runs a transaction, and reports the mistakes of its function that can work, but seldom do what was meant. */
 import { Effect, Exit } from "effect"
 import type { CallOptions } from "../DistKv.ts"
-import { DeadlineExceeded, InvalidRequest, NoLeader, Overloaded } from "../DistKvError.ts"
+import {
+  CompareFailed,
+  DeadlineExceeded,
+  InvalidRequest,
+  LeaseNotFound,
+  NoLeader,
+  Overloaded,
+  Shutdown,
+  StorageFull
+} from "../DistKvError.ts"
 import { identifyStore, OuterCalls, repeatsWithEachRun } from "../requests/slips/OuterCalls.ts"
 import { type CallSite, warnOfSlip } from "../requests/slips/SlipWarnings.ts"
 import type { Attempt } from "./Attempt.ts"
@@ -42,13 +51,30 @@ const warnOfNesting = (
   return warnOfSlip(outer.store, what, `${repeatsWithEachRun}. Pass tx to the inner function instead`, site)
 }
 
-const nothingChanged = /nothing was (changed|written)/
+/** What replaces these fields of an error after a write without `tx`, since `applied: "no"` promises a safe retry. */
+export const describeOuterWrites = (message: string): { readonly applied: "unknown"; readonly message: string } => ({
+  applied: "unknown",
+  message: message.replace(/nothing was (changed|written)/i, "tx was not committed, but the writes without tx remain")
+})
 
+const refusals = [
+  CompareFailed,
+  DeadlineExceeded,
+  InvalidRequest,
+  LeaseNotFound,
+  NoLeader,
+  Overloaded,
+  Shutdown,
+  StorageFull
+]
+
+/** Returns a copy, because the store may give one error to several calls. */
 const admitOuterWrites = <E>(error: E): E | TransactionError => {
-  for (const Kind of [DeadlineExceeded, InvalidRequest, NoLeader, Overloaded]) {
-    if (!(error instanceof Kind) || !nothingChanged.test(error.message)) continue
-    const message = error.message.replace(nothingChanged, "tx was not committed, but the writes without tx remain")
-    return Reflect.construct(Kind, [Object.assign({}, error, { message })])
+  for (const Kind of refusals) {
+    if (!(error instanceof Kind)) continue
+    const { applied, message } = describeOuterWrites(error.message)
+    const fields = Object.assign({}, error, "message" in Kind.fields && { message })
+    return Object.assign(Reflect.construct(Kind, [fields]), { applied })
   }
   return error
 }
@@ -65,9 +91,10 @@ export const runWithSlipChecks = <A, E, R>(
   let hasWritten = false
   const checked = (attempt: Attempt): Effect.Effect<A, E, R> => {
     const calls = new OuterCalls(store, parent)
+    calls.hasWritten = hasWritten
     return Effect.onExit(body(attempt, calls), (exit) => {
       const warning = calls.hasRead && Exit.isSuccess(exit) ? warnOfUnguardedReads(attempt, calls) : Effect.void
-      hasWritten ||= calls.hasWritten
+      hasWritten = calls.hasWritten
       calls.end()
       if (outer === undefined) return warning
       outer.hasWritten ||= hasWritten

@@ -135,7 +135,8 @@ it.each([["k/199", 1000], ["k/199", 30], ["r/", 1000]])(
       }),
       { timeout }
     )
-    const { message } = cluster.call("n1", Effect.flip(running))
+    const { applied, message } = cluster.call("n1", Effect.flip(running))
+    assert.strictEqual(applied, "unknown")
     assert.match(message, new RegExp(`conflicted.*"${key}" kept changing.*writes without tx remain`))
   }
 )

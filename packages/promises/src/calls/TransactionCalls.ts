@@ -5,6 +5,7 @@ import {
   bindToCaller,
   type CallSite,
   captureCallSite,
+  describeOuterWrites,
   type Encoded,
   type OuterCalls,
   runWithSlipChecks,
@@ -13,6 +14,7 @@ import {
 import { Effect, Exit, Fiber, identity } from "effect"
 import type { Collection } from "../api/Collection.ts"
 import type { DistKv } from "../api/DistKv.ts"
+import { DistKvError } from "../api/DistKvError.ts"
 import type { Transaction, TransactionCollection } from "../api/Transaction.ts"
 import { toEntryOrNull, withEntries } from "../running/Entries.ts"
 import { type Failure, invalid, orThrow, unwrap } from "../running/Failures.ts"
@@ -93,7 +95,7 @@ const awaitRemedy = "await every read of tx; instead of forEach(async …), use 
 const refuseLateWrite = (what: string): Failure =>
   invalid(`the transaction wrote ${what} after its function had returned, so nothing was changed: ${awaitRemedy}`)
 
-/** An error of `f` becomes a defect, which reaches the caller unchanged. */
+/** An error of `f` becomes a defect, so that the caller gets the same object. */
 const toBody = <A>(
   runner: Runner,
   f: (tx: Transaction) => A | PromiseLike<A>,
@@ -110,6 +112,10 @@ const toBody = <A>(
       const what = `returns while its read of ${JSON.stringify(openKey)} is open`
       if (reads.lateWrite === null) runner.fork(warnOfSlip(calls.store, what, `It should ${awaitRemedy}`, site))
       return result
+    } catch (error) {
+      // The error of a call within the function, such as a read at the deadline, becomes that of the transaction.
+      const isRefusal = error instanceof DistKvError && error.applied === "no"
+      throw isRefusal && calls.hasWritten ? Object.assign(error, describeOuterWrites(error.message)) : error
     } finally {
       attempt.isOver = true
     }

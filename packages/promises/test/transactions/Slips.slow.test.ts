@@ -56,6 +56,24 @@ forEachKind((store) => {
     assert.match(message, /^(?!.*nothing).*1001 keys.*writes without tx remain/)
   })
 
+  it.each<[Parameters<typeof rejection>[0], (tx: Transaction) => unknown]>([
+    ["CompareFailed", (tx) => tx.set("a/k", "", { ifRevision: 1 })],
+    ["LeaseNotFound", (tx) => tx.set("a/k", "", { lease: 7 })],
+    ["InvalidRequest", (tx) => tx.get("")]
+  ])("nor does %s promise a safe retry, even if that write was in an earlier run", async (code, fail) => {
+    const plain = await rejection(code, run(fail))
+    const slipped = await rejection(
+      code,
+      run(async (tx) => {
+        if (await tx.get(`a/${code}`) !== null) return await fail(tx)
+        await store().set(`a/${code}`, "")
+        return tx.set("a/k", "")
+      })
+    )
+    assert.deepStrictEqual([plain.applied, slipped.applied], ["no", "unknown"])
+    assert.deepStrictEqual([slipped.message, Object.keys(slipped)], [plain.message, Object.keys(plain)])
+  })
+
   it("a key that is read only without tx, and written through it, gets a warning", async () => {
     const kv = store()
     await run(async (tx) => {

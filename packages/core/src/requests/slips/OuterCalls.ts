@@ -30,6 +30,7 @@ interface Reads {
 
 export class OuterCalls {
   readonly store: object
+  /** Includes the earlier runs of the same transaction. */
   hasWritten = false
   /** The run within which this one's transaction was started. */
   private parent: OuterCalls | undefined

@@ -6,7 +6,14 @@
  */
 import { Effect } from "effect"
 import type { Codec, ReplacedValue } from "./Codec.ts"
-import { type Differences, findDifferences, hasAllFields, isCovered, listMissing } from "./fields/Differences.ts"
+import {
+  type Differences,
+  findDifferences,
+  hasAllFields,
+  isCovered,
+  listMissing,
+  listRarer
+} from "./fields/Differences.ts"
 import { captureLayout, type Layouts } from "./fields/Layout.ts"
 import { type LossCause, Losses } from "./fields/Losses.ts"
 import { Places } from "./fields/Places.ts"
@@ -101,12 +108,19 @@ const noteOverwritten = Effect.fnUntracedEager(function*<A, In>(
   { codec, losses }: UnknownFields<A, In>,
   comparison: Comparison
 ): Effect.fn.Return<void> {
-  const { altered, before, missing, view } = comparison
+  const { after, altered, before, missing, places, view } = comparison
   for (const path of selectSuspects(comparison, losses, altered, (at) => readAt(view, at))) {
     if (!(yield* fallsBack(before, path))) continue
     if (codec.looksAt === undefined || (yield* codec.looksAt(toBytes(before.json), path))) losses.note("fallback", path)
   }
-  const shown = missing.filter(({ path }) => readAt(view, path) !== undefined)
+  const isShown = ({ path }: Field): boolean => readAt(view, path) !== undefined
+  const hasPlace = ({ path }: Field): boolean => typeof places.find(path) !== "string"
+  const shown = [
+    ...missing.filter(isShown).filter(hasPlace),
+    ...listRarer(before.json, after).filter(isShown).filter((one) =>
+      hasPlace(one) || places.newObjects.mayLack(one.path)
+    )
+  ]
   const omitted = selectSuspects(comparison, losses, shown, () => undefined)
   for (const siblings of Map.groupBy(omitted, (path) => toPattern(path.slice(0, -1))).values()) {
     if (!(yield* isLoose(before, siblings[0]!.slice(0, -1)))) continue

@@ -13,6 +13,8 @@ const scaled = z.array(z.object({ a: z.number().transform((a) => 2 * a) }))
 const plan = z.object({ plan: z.enum(["free", "pro"]).catch("free") })
 const derived = item.transform(({ a }) => ({ a, b: 2 * a }))
 const ark = type({ a: "number" })
+const board = z.object({ p: items, q: items, one: item, log: z.array(z.object({ t: z.number() })) }).partial()
+const arkBoard = type({ p: ark.array(), q: ark.array() })
 const long = "1234567890123456789"
 const two = "[{a:1,x:1},{a:2,x:2}]"
 
@@ -23,14 +25,16 @@ const openWithWarnings = async (): Promise<{ readonly kv: DistKv; readonly warni
 }
 
 /** Quotes the names and words. */
-const toJson = (text: string): string => text.replace(/\b(?!null|true)[a-z]+/gi, '"$&"')
+const toJson = (text: string): string => text.replace(/(?<!#)\b(?!null|true)[a-z]+/gi, '"$&"')
 
-/** In `text`, `#1` stands for the given element with that index. All other objects are new. */
+/** In `text`, `#1` stands for the given element with that index, and `#p1` for that of `p`. All other objects are new. */
 const toResult = (text: string, given: unknown): unknown =>
   JSON.parse(
-    toJson(text).replace(/#\d/g, '"$&"'),
+    toJson(text).replace(/#\w+/g, '"$&"'),
     (_, part: unknown) =>
-      typeof part === "string" && part[0] === "#" ? (given as Array<unknown>)[Number(part[1])] : part
+      typeof part === "string" && part[0] === "#"
+        ? part.slice(1).split("").reduce((value, step) => Reflect.get(value as object, step), given)
+        : part
   )
 
 // The stored value, the function's result, what must be stored if that differs, and the warning.
@@ -54,11 +58,51 @@ it.each<[string, unknown, string, string, string | null, RegExp?]>([
   ["a sorting schema", sorted, "[{a:2,n:7,x:2},{a:1,n:7}]", "[#0,#1]", "[{a:1,n:7},{a:2,n:7,x:2}]"],
   ["transformed elements", scaled, "[{a:3,x:1},{a:5,x:2}]", "[{a:3},{a:5},{a:7}]", "[{a:3,x:1},{a:5,x:2},{a:7}]"],
   ["a transformed element that may have moved", scaled, "[{a:3,x:1},{a:5,x:2}]", "[{a:5}]", null, /"0\.x"/],
+  ["moved copies", items, two, "[{a:3},{a:2},{a:1}]", "[{a:3},{a:2,x:2},{a:1}]", /"0\.x"/],
+  ["filtered copies", items, two, "[{a:2}]", null, /"0\.x"/],
+  ["a copy that becomes like another", items, two, "[{a:1},{a:1}]", null, /"0\.x"/],
+  ["copies of nested arrays", z.array(items), `[${two},[]]`, "[[],[{a:1},{a:2}]]", null, /"0\.0\.x"/],
+  ["filtered copies with defaults", filled, two, "[{a:2,n:7}]", null, /"0\.x"/],
+  ["sorted copies", sorted, "[{a:2,n:7,x:2},{a:1,n:7}]", "[{a:1,n:7},{a:2,n:7}]", null, /"0\.x"/],
+  ["a move to another array", board, `{p:${two}}`, "{p:[#p1],q:[#p0]}", "{p:[{a:2,x:2}],q:[{a:1,x:1}]}"],
+  ["a move beside a removal", board, `{p:${two}}`, "{q:[#p1]}", "{q:[{a:2,x:2}]}"],
+  ["a move between nested arrays", z.array(items), `[${two},[]]`, "[[#01],[#00]]", "[[{a:2,x:2}],[{a:1,x:1}]]"],
+  [
+    "equal elements that swap arrays",
+    board,
+    "{p:[{a:1,x:1}],q:[{a:1}]}",
+    "{p:[#q0],q:[#p0]}",
+    "{p:[{a:1}],q:[{a:1,x:1}]}"
+  ],
+  [
+    "a move out of a sorted array",
+    z.object({ p: sorted, q: filled }),
+    "{p:[{a:2},{a:1,x:1}],q:[]}",
+    "{p:[],q:[#p0]}",
+    "{p:[],q:[{a:1,n:7}]}",
+    /"p\.1\.x"/
+  ],
+  ["a changed element in another array", board, `{p:${two}}`, "{p:[],q:[{a:3}]}", null, /"p\.0\.x"/],
+  ["an element that replaces a field", board, `{p:${two},one:{a:3}}`, "{one:#p1}", "{one:{a:2}}", /"p\.1\.x"/],
+  ["a field that becomes an element", board, "{one:{a:1,x:1}}", "{p:[{a:1}]}", null, /"one\.x"/],
+  ["a renamed entry", z.record(z.string(), item), "{p:{a:1,x:1}}", "{q:{a:1}}", null, /"p\.x"/],
+  ["a removal beside other changes", board, `{p:${two},one:{a:3}}`, "{p:[],one:{a:4},log:[{t:1}]}", null],
+  [
+    "a long number in another array",
+    z.record(z.string(), z.array(z.number())),
+    `{p:[${long}]}`,
+    `{q:[${Number(long)}]}`,
+    null,
+    /rounded.*"p\.0"/
+  ],
   ["a deliberate write of the field", item, "{a:1,x:1}", "{a:1,x:2}", null],
   ["a long number", items, `[{a:1,x:[${long}]}]`, "[{a:1}]", `[{a:1,x:[${long}]}]`],
   ["a long number that is passed on", ark, `{a:1,x:${long}}`, `{a:2,x:${long}}`, null],
   ["an object that passes fields on", ark, "{a:1,x:1,y:1}", "{a:2}", null, /"x", "y".*Spread/],
   ["the removal of such an object", ark.array(), "[{a:1,x:1},{a:2}]", "[#1]", "[{a:2}]"],
+  ["its removal from copies", ark.array(), "[{a:1,x:1},{a:2}]", "[{a:2}]", null],
+  ["its move as a whole copy", arkBoard, "{p:[{a:1,x:1},{a:2}],q:[]}", "{p:[{a:3}],q:[{a:1,x:1}]}", null],
+  ["its move without the field", arkBoard, "{p:[{a:1,x:1}],q:[]}", "{p:[],q:[{a:1}]}", null, /"p\.0\.x".*Spread/],
   ["a record of any values", z.record(z.string(), z.unknown()), "{a:1,x:1}", "{a:1}", null],
   ["a fallback", plan, "{plan:team}", "{plan:free}", null, /^(?!.*team).*"plan".*fallback/],
   ["a fallback in an element", plan.array(), "[{plan:team,x:1}]", "[{plan:free}]", "[{plan:free,x:1}]", /"0\.plan"/],

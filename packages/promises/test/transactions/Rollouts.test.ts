@@ -87,17 +87,30 @@ const change = (random: Prng, part: Part, spreads: boolean): Part => {
   }
 }
 
+/** Moves some of the innermost elements, changed or not, to other arrays of their level. */
+const move = (random: Prng, root: Part): Part => {
+  const holders = [root.main!, ...root.parts!]
+  const arrays = holders.map((): Array<Part> => [])
+  for (const [from, { parts = [] }] of holders.entries()) {
+    for (const part of parts) arrays[random.chance(0.3) ? random.int(0, holders.length - 1) : from]!.push(part)
+  }
+  const [main, ...parts] = holders.map((holder, i) =>
+    JSON.stringify(holder.parts) === JSON.stringify(arrays[i]) ? holder : { ...holder, parts: arrays[i]! }
+  )
+  return { ...root, main: main!, parts }
+}
+
 interface Placed {
   readonly part: Part
   readonly path: string
-  /** The outermost element that it lies in. */
+  /** The innermost element that it lies in. */
   readonly element: Part | undefined
 }
 
 const flatten = (part: Part, path = "", element?: Part): ReadonlyArray<Placed> => [
   { part, path, element },
   ...part.main ? flatten(part.main, `${path}main.`, element) : [],
-  ...part.parts?.flatMap((one) => flatten(one, `${path}parts.N.`, element ?? one)) ?? []
+  ...part.parts?.flatMap((one) => flatten(one, `${path}parts.N.`, one)) ?? []
 ]
 
 interface Case {
@@ -111,6 +124,11 @@ const cases: ReadonlyArray<Case> = Arr.makeBy(100, (seed) => ({
   prefix: `seed-${seed}/`,
   before: drawPart(makePrng(seed), depth),
   update: (part) => change(makePrng(seed).fork("update"), part, seed % 4 < 2)
+}))
+
+const casesWithMoves: ReadonlyArray<Case> = cases.map((one, seed) => ({
+  ...one,
+  update: (part) => move(makePrng(seed).fork("move"), one.update(part))
 }))
 
 const expectKeptOrNamed = (
@@ -128,20 +146,25 @@ const expectKeptOrNamed = (
     const old = older.get(Math.abs(part.id))
     if (part.mark !== undefined || (mustKeep && written[index]!.element === old?.element)) {
       assert.strictEqual(part.mark, old?.part.mark, prefix + path)
-    } else if (old?.part.mark !== undefined) assert.include(warned, `"${path}mark"`, prefix)
+    } else if (old?.part.mark !== undefined) assert.include(warned, `"${old.path}mark"`, prefix)
   }
   const countMarks = (all: ReadonlyArray<Placed>): number => all.filter(({ part }) => "mark" in part).length
   if (countMarks(newer) === countMarks([...older.values()])) assert.isEmpty(warned, prefix)
 }
 
-describe.each([true, undefined])("with keepUnknownFields: %s, no field moves or is lost in silence", (keeps) => {
+describe.each([
+  [true, "within", cases],
+  [true, "between", casesWithMoves],
+  [undefined, "within", cases],
+  [undefined, "between", casesWithMoves]
+])("with keepUnknownFields: %s and moves %s arrays, no field moves or is lost in silence", (keeps, _, drawn) => {
   const options = { keepUnknownFields: keeps }
 
   it.each(Object.entries(standardSchemas))("with %s", async (name, make) => {
     const log: Array<string> = []
     await using kv = await open({ memory: true, logLevel: "warn", log: ({ message }) => void log.push(message) })
     const schemas = [false, true].map((isNew) => make(isNew) as StandardSchema<Part, Part>)
-    for (const [index, one] of cases.entries()) {
+    for (const [index, one] of drawn.entries()) {
       const [older, newer] = [kv.collection(one.prefix, schemas[0], options), kv.collection(one.prefix, schemas[1])]
       await newer.set("k", one.before)
       await (index % 2 === 0 ? older.update("k", one.update) : kv.transaction(async (tx) => {
@@ -160,7 +183,7 @@ describe.each([true, undefined])("with keepUnknownFields: %s, no field moves or 
       yield* (yield* Collection.make(one.prefix, oldSchema, options)).update("k", one.update)
       expectKeptOrNamed(one, yield* Effect.flatMap(newer.get("k"), Effect.fromOption), log, keeps === true)
     })
-    return Effect.forEach(cases, play).pipe(
+    return Effect.forEach(drawn, play).pipe(
       Effect.provide([DistKvLayer.memory, Logger.layer([Logger.make(({ message }) => log.push(String(message)))])]),
       Effect.runPromise
     )

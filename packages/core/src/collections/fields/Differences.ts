@@ -3,7 +3,7 @@
  * The results are only candidates, which `Trials.ts` checks against the schema.
  */
 import { isPlainObject } from "../Json.ts"
-import { type Field, listSteps, LongNumber, type Path, readField } from "./StoredJson.ts"
+import { type Field, listSteps, LongNumber, type Path, readField, toLabel } from "./StoredJson.ts"
 
 /** True if each part of `tree` is at the same place in one of the others. */
 export const isCovered = (tree: unknown, first: unknown, second?: unknown): boolean => {
@@ -68,6 +68,19 @@ export const listMissing = (before: ReadonlyArray<Field>, after: ReadonlyArray<u
     const below = listMissing(fields, left)
     return name !== null && left.length < Math.min(fields.length, objects.length) ? [...fields, ...below] : below
   })
+}
+
+const groupByLabel = (value: unknown): ReadonlyMap<string, ReadonlyArray<Field>> => {
+  const fields: Array<Field> = [{ path: [], value }]
+  for (const field of fields) for (const part of listParts(field)) fields.push(part)
+  const named = fields.filter(({ path }) => typeof path.at(-1) === "string")
+  return Map.groupBy(named, (field) => toLabel(String(field.path.at(-1)), field.value))
+}
+
+/** The fields whose label is rarer than before in the whole value. So those of an object that has moved are not. */
+export const listRarer = (before: unknown, after: unknown): ReadonlyArray<Field> => {
+  const later = groupByLabel(after)
+  return [...groupByLabel(before)].flatMap(([label, all]) => (later.get(label)?.length ?? 0) < all.length ? all : [])
 }
 
 /** The elements of the view, for each array that is as long as the stored one, but is not simply a part of it. */

@@ -28,13 +28,14 @@ export interface Layouts {
   readonly written: Layout
 }
 
-/** For each element of the written array at `to`, the index of that very object in the given array at `from`. */
-export const findGivenIndexes = (
-  { given, written }: Layouts,
-  from: Path,
-  to: Path
-): ReadonlyArray<number | undefined> => {
-  const indexes = new Map<unknown, number>()
-  for (const layout of given) layout.get(JSON.stringify(from))?.forEach((one, index) => indexes.set(one, index))
-  return written.get(JSON.stringify(to))?.map((one) => isObject(one) ? indexes.get(one) : undefined) ?? []
+/** For each written array, the path at which the function was given each of its elements, if that is the very object. */
+export type Origins = ReadonlyMap<string, ReadonlyArray<Path | undefined>>
+
+export const findOrigins = ({ given, written }: Layouts): Origins => {
+  const paths = new Map<unknown, Path>()
+  for (const [array, elements] of given.flatMap((layout) => [...layout])) {
+    const path: Path = JSON.parse(array)
+    for (const [index, one] of elements.entries()) if (isObject(one)) paths.set(one, [...path, index])
+  }
+  return new Map(Array.from(written, ([array, elements]) => [array, elements.map((one) => paths.get(one))]))
 }

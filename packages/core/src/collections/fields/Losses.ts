@@ -8,7 +8,7 @@ const notKnown = "which its schema does not know"
 const texts = {
   withoutOption: (fields: string): string => `dropped ${fields}, ${notKnown}`,
   unmatched: (fields: string): string =>
-    `dropped ${fields}, ${notKnown}. keepUnknownFields cannot keep those of a changed element, or of a copy ` +
+    `dropped ${fields}, ${notKnown}. keepUnknownFields cannot keep those of a changed element, or of an object ` +
     "that may have moved. Let the schema pass unknown fields on, as z.looseObject does",
   untried: (fields: string): string =>
     `dropped ${fields}, which its schema may not know. The value has too many fields to try each. Split it into ` +

@@ -8,8 +8,11 @@
 import { isPlainObject } from "../Json.ts"
 import { toCanonical } from "./StoredJson.ts"
 
-/** The write has `removed` the object or element. It is `unmatched` if it may live on as a changed element. */
+/** The write has `removed` the object or element. It is `unmatched` if it may live on as a changed or moved one. */
 export type Absence = "removed" | "unmatched"
+
+/** The origin of an element that the function has taken from another array. */
+export const fromOtherArray = -1
 
 interface Arrays {
   readonly stored: ReadonlyArray<unknown>
@@ -26,7 +29,8 @@ const isLeaf = (value: unknown): boolean => !Array.isArray(value) && !isPlainObj
 export const matchElements = ({ after, before, origins, stored }: Arrays): ReadonlyArray<number | Absence> => {
   const places = new Map<number, number | Absence>()
   origins.forEach((from, to) => {
-    if (from !== undefined && !places.has(from)) places.set(from, before[from] === after[to] ? to : "unmatched")
+    if (from === undefined || from === fromOtherArray || places.has(from)) return
+    places.set(from, before[from] === after[to] ? to : "unmatched")
   })
   const mayHaveMoved = after.length < before.length || origins.some((from, to) => from !== undefined && from !== to)
   const older = Map.groupBy([...before.keys()].filter((i) => !places.has(i)), (i) => before[i]!)

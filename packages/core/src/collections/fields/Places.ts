@@ -1,7 +1,8 @@
 /** Finds where a part of a stored value is in the value that replaces it. */
 import { isPlainObject } from "../Json.ts"
-import { findGivenIndexes, type Layouts } from "./Layout.ts"
-import { type Absence, matchElements } from "./Matching.ts"
+import { findOrigins, type Layouts, type Origins } from "./Layout.ts"
+import { type Absence, fromOtherArray, matchElements } from "./Matching.ts"
+import { NewObjects } from "./NewObjects.ts"
 import { type Path, readAt, readField, toCanonical, toPattern } from "./StoredJson.ts"
 
 /** The forms of the stored value. */
@@ -19,6 +20,8 @@ export class Places {
   private readonly after: unknown
   private readonly layouts: Layouts
   private readonly matches = new Map<unknown, ReadonlyArray<number | Absence>>()
+  /** Many writes need none of these. */
+  private readonly cache: { newObjects?: NewObjects; origins?: Origins; untouched?: ReadonlyMap<string, Path> } = {}
 
   constructor(stored: Stored, after: unknown, layouts: Layouts) {
     this.stored = stored
@@ -28,20 +31,45 @@ export class Places {
 
   /** The path in the new value. Its parent exists there. */
   find(path: Path): Path | Absence {
-    const found: Array<string | number> = []
-    let parent = this.after
-    for (const step of path) {
-      if (typeof step === "string") {
-        if (!isPlainObject(parent)) return "removed"
-        found.push(step)
-      } else {
-        const index = Array.isArray(parent) ? this.match(path.slice(0, found.length), found, parent)[step]! : "removed"
-        if (typeof index === "string") return index
-        found.push(index)
+    let found: Path | Absence = []
+    for (const [depth, step] of path.entries()) {
+      if (typeof found !== "string") found = this.descend(path.slice(0, depth), found, step)
+      if (typeof found === "string" && typeof step === "number") {
+        found = this.untouched.get(JSON.stringify(path.slice(0, depth + 1))) ?? found
       }
-      parent = readField(parent, found.at(-1)!)
     }
-    return found
+    return found === "removed" && this.newObjects.mayHold(path) ? "unmatched" : found
+  }
+
+  get newObjects(): NewObjects {
+    return this.cache.newObjects ??= new NewObjects(this.stored, this.after, this.untouched.values())
+  }
+
+  private get origins(): Origins {
+    return this.cache.origins ??= findOrigins(this.layouts)
+  }
+
+  /** The new path of each given element that the function has returned unchanged, in any array, by its stored path. */
+  private get untouched(): ReadonlyMap<string, Path> {
+    return this.cache.untouched ??= new Map([...this.origins].flatMap(([array, origins]) => {
+      const path: Path = JSON.parse(array)
+      return origins.flatMap((from, index): ReadonlyArray<[string, Path]> =>
+        from && this.isUnchanged(from, [...path, index]) ? [[JSON.stringify(from), [...path, index]]] : []
+      )
+    }))
+  }
+
+  private isUnchanged(from: Path, to: Path): boolean {
+    return this.hasView(from.slice(0, -1)) &&
+      toCanonical(readAt(this.stored.view, from)) === toCanonical(readAt(this.after, to))
+  }
+
+  /** Takes one step down from the stored part at `path`, which is now at `newPath`. */
+  private descend(path: Path, newPath: Path, step: string | number): Path | Absence {
+    const parent = readAt(this.after, newPath)
+    if (typeof step === "string") return isPlainObject(parent) ? [...newPath, step] : "removed"
+    const index = Array.isArray(parent) ? this.match(path, newPath, parent)[step]! : "removed"
+    return typeof index === "string" ? index : [...newPath, index]
   }
 
   private match(path: Path, newPath: Path, after: ReadonlyArray<unknown>): ReadonlyArray<number | Absence> {
@@ -53,7 +81,9 @@ export class Places {
     const before = this.hasView(path) ? toTexts(readAt(this.stored.view, path)) : known
     // The function may hand an element back as it was read, or convert it back to the schema's input.
     const readings = new Map(known.map((text, i) => [text, before[i]!]))
-    const given = findGivenIndexes(this.layouts, path, newPath)
+    const given = (this.origins.get(JSON.stringify(newPath)) ?? []).map((from) =>
+      from && (JSON.stringify(from.slice(0, -1)) === JSON.stringify(path) ? Number(from.at(-1)) : fromOtherArray)
+    )
     places = matchElements({
       stored: elements,
       before,

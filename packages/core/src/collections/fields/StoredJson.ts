@@ -75,3 +75,7 @@ export const toCanonical = (tree: unknown, digits: "rounded" | "exact" = "rounde
 
 /** A text that the same field of all elements of an array shares. */
 export const toPattern = (path: Path): string => JSON.stringify(path.map((step) => typeof step === "number" ? 0 : step))
+
+/** A text that fields share if they have the same name, and the same plain value or none. */
+export const toLabel = (name: string, value: unknown): string =>
+  `${name}:${Array.isArray(value) || isPlainObject(value) ? "" : toCanonical(value)}`

@@ -12,7 +12,8 @@ import {
   hasAllFields,
   isCovered,
   listMissing,
-  listRarer
+  listRarer,
+  mayHavePartialCopy
 } from "./fields/Differences.ts"
 import { captureLayout, type Layouts } from "./fields/Layout.ts"
 import { type LossCause, Losses } from "./fields/Losses.ts"
@@ -115,11 +116,10 @@ const noteOverwritten = Effect.fnUntracedEager(function*<A, In>(
   }
   const isShown = ({ path }: Field): boolean => readAt(view, path) !== undefined
   const hasPlace = ({ path }: Field): boolean => typeof places.find(path) !== "string"
+  const rarer = missing.length > 0 || mayHavePartialCopy(before.json, after) ? listRarer(before.json, after) : []
   const shown = [
     ...missing.filter(isShown).filter(hasPlace),
-    ...listRarer(before.json, after).filter(isShown).filter((one) =>
-      hasPlace(one) || places.newObjects.mayLack(one.path)
-    )
+    ...rarer.filter(isShown).filter((one) => hasPlace(one) || places.newObjects.mayLack(one.path))
   ]
   const omitted = selectSuspects(comparison, losses, shown, () => undefined)
   for (const siblings of Map.groupBy(omitted, (path) => toPattern(path.slice(0, -1))).values()) {

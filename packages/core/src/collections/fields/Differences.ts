@@ -70,6 +70,29 @@ export const listMissing = (before: ReadonlyArray<Field>, after: ReadonlyArray<u
   })
 }
 
+/** The different lists of names that the objects below the root have. */
+const listNameLists = (root: unknown): ReadonlyArray<ReadonlyArray<string>> => {
+  const lists = new Map<string, ReadonlyArray<string>>()
+  const parts = [root]
+  for (const part of parts) {
+    if (typeof part !== "object" || part === null) continue
+    if (part !== root && isPlainObject(part)) lists.set(Object.keys(part).join(), Object.keys(part))
+    for (const below of Object.values(part)) parts.push(below)
+  }
+  return [...lists.values()]
+}
+
+const maxNameLists = 32
+
+/** False if no nested object has only some of a stored one's names. That is cheap to tell, and usual after a filter. */
+export const mayHavePartialCopy = (before: unknown, after: unknown): boolean => {
+  const [older, newer] = [listNameLists(before), listNameLists(after).map((names) => new Set(names))]
+  return newer.length > maxNameLists ||
+    older.some((names) =>
+      newer.some((kept) => names.some((one) => kept.has(one)) && !names.every((one) => kept.has(one)))
+    )
+}
+
 const groupByLabel = (value: unknown): ReadonlyMap<string, ReadonlyArray<Field>> => {
   const fields: Array<Field> = [{ path: [], value }]
   for (const field of fields) for (const part of listParts(field)) fields.push(part)

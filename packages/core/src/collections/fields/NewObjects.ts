@@ -76,7 +76,7 @@ export class NewObjects {
     for (const name of names) this.collect([...path, name], value[name], older.map((one) => readField(one, name)))
   }
 
-  /** Each stored element accounts for one equal element. The untouched ones take theirs first. */
+  /** Each stored element accounts for one equal element. */
   private collectElements(path: Path, elements: ReadonlyArray<unknown>, older: ReadonlyArray<unknown>): void {
     const isOpen = (index: number): boolean => !this.untouched.has(JSON.stringify([...path, index]))
     if (!elements.some((_, index) => isOpen(index))) return

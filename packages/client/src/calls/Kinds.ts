@@ -24,14 +24,16 @@ export const needsLeader = ({ name, options }: Call): boolean =>
   !(options !== undefined && "consistency" in options && options.consistency === "stale")
 
 /** Calls of about the same cost. An excess of one group gets only that group refused. */
-export type LoadGroup = "get" | "getMany" | "list" | "set" | "setMany" | "txn"
+export type LoadGroup = "get" | "getMany" | "list" | "set" | "setMany" | "stale" | "txn"
 
 const isSet = (op: Op): boolean => "set" in op
 
 /** Undefined for calls that are never shed. They may keep or release a lock or a ticket, for which others wait. */
 export const findLoadGroup = (call: Call): LoadGroup | undefined => {
   const { name } = call
-  if (name === "get" || name === "set" || name === "list" || name === "getMany" || name === "setMany") return name
+  if (name === "set" || name === "setMany") return name
+  // Stale reads are served without a leader too, so their answers say nothing about the others.
+  if (name === "get" || name === "list" || name === "getMany") return needsLeader(call) ? name : "stale"
   if (name !== "txn") return undefined
   const [txn] = call.args
   return txn.then?.some(isSet) || txn.else?.some(isSet) ? name : onlyReads(txn) ? "getMany" : undefined

@@ -1,27 +1,33 @@
 /**
- * Keeps calls in the client while their answers are late, and more are under way than were served in about a second.
+ * Keeps calls in the client while their answers are late, and more are under way than are served in two seconds.
  * Here they can still be refused with certainty, and hold up no renewal.
  *
  * Invariants:
  *
+ * - Behind slow disks or links, no call waits here. The window would open too slowly for them.
  * - Calls leave in the order of their start.
  * - Unless calls are being shed, those that start between two sweeps leave together. A slow disk takes a burst in one
  *   commit, but not in many small ones.
  */
+import type { Backlog } from "@distkv/core/internal/contract"
 import type { Probed } from "./Job.ts"
 import type { Pending } from "./Pending.ts"
 
 const lateMs = 250
 const minWindow = 16
 /** The window is the number of answers within this share of a call's timeout, and within these bounds. */
-const horizonShare = 1 / 4
-const horizonMs = { min: 1000, max: 15_000 }
+const horizonShare = 0.4
+const horizonMs = { min: 2000, max: 15_000 }
+const maxUsualWaitMs = 1000
+/** No answer for this share of the timeout is an outage. */
+const outageShare = 0.7
 
 /** The counts at one sweep. */
 interface Mark {
   readonly at: number
   readonly sent: number
   readonly served: number
+  readonly unanswered: number
 }
 
 export class SendWindow<L extends Probed> {
@@ -36,13 +42,20 @@ export class SendWindow<L extends Probed> {
   #newestServed = 0
   #served = 0
   #unanswered = 0
+  /** Those of the latest call that can be shed. */
   #timeoutMs = 0
+  #backlog: Backlog | null = null
   #movedAt = 0
+  /** The last sweep that has found an answer, or no call under way. */
+  #servedAt = 0
 
   /** False if the call must wait. */
   enter(call: Pending<L>): boolean {
     call.window = this
-    this.#timeoutMs = call.job.timeoutMs
+    if (call.backlog !== null) {
+      this.#timeoutMs = call.job.timeoutMs
+      this.#backlog = call.backlog
+    }
     if (this.isClosed) this.#waiting.set(call, this.#sweeps)
     else this.#number(call)
     return !this.isClosed
@@ -57,9 +70,13 @@ export class SendWindow<L extends Probed> {
     if (call.windowNumber > this.#newestServed) this.#newestServed = call.windowNumber
   }
 
-  /** Called with each sweep. Without a leader, nothing waits here, so that each call learns the real cause. */
+  /** Called with each sweep. In an outage, nothing waits here, so that each call learns the real cause. */
   update(now: number, hasLeader: boolean, send: (call: Pending<L>) => void): void {
-    const size = hasLeader ? this.#measure(now) : Infinity
+    const usualWaitMs = this.#backlog?.usualWaitMs ?? Infinity
+    const last = this.#marks.at(-1)
+    if (last === undefined || last.unanswered === 0 || this.#served > last.served) this.#servedAt = now
+    const isOutage = !hasLeader || now - this.#servedAt > outageShare * this.#timeoutMs
+    const size = !isOutage && usualWaitMs < maxUsualWaitMs ? this.#measure(now) : Infinity
     const sweep = ++this.#sweeps
     let leaving = -1
     for (const [call, startedIn] of this.#waiting) {
@@ -72,10 +89,10 @@ export class SendWindow<L extends Probed> {
       this.#number(call)
       send(call)
     }
-    const isLate = (this.#findMark(now - lateMs)?.sent ?? 0) > this.#newestServed
+    const isLate = (this.#findMark(now - Math.max(lateMs, usualWaitMs))?.sent ?? 0) > this.#newestServed
     this.isClosed = this.#waiting.size > 0 || (isLate && this.#queued >= size)
-    this.#marks.push({ at: now, sent: this.#sent, served: this.#served })
-    while (this.#marks.length > 1 && this.#marks[1]!.at < now - horizonMs.max) this.#marks.shift()
+    this.#marks.push({ at: now, sent: this.#sent, served: this.#served, unanswered: this.#unanswered })
+    while (this.#marks.length > 1 && this.#marks[1]!.at < now - 2 * horizonMs.max) this.#marks.shift()
   }
 
   /** A call that was overtaken holds up nobody. */
@@ -85,7 +102,9 @@ export class SendWindow<L extends Probed> {
 
   #measure(now: number): number {
     const ms = Math.min(horizonMs.max, Math.max(horizonMs.min, horizonShare * this.#timeoutMs))
-    return Math.max(minWindow, this.#served - (this.#findMark(now - ms)?.served ?? 0))
+    const [before = 0, earlier = 0] = [ms, 2 * ms].map((ago) => this.#findMark(now - ago)?.served)
+    // The period before counts too, or a pause of the answers would shrink the window.
+    return Math.max(minWindow, this.#served - before, before - earlier)
   }
 
   #findMark(latest: number): Mark | undefined {

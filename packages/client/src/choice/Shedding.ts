@@ -9,7 +9,7 @@ import { SendWindow } from "./SendWindow.ts"
 /** Under overload, an admitted call waits for about this share of its timeout. */
 const waitShare = 1 / 8
 /** With less of its timeout left, a call would not get through a full window in time. */
-const minLeftShare = 1 / 8
+const minLeftShare = 1 / 4
 
 /** A flood gets thousands of these, so there is only one. */
 export const tooLate: Overloaded = new Overloaded({
@@ -20,11 +20,13 @@ export const tooLate: Overloaded = new Overloaded({
 
 export class Shedding<L extends Probed> {
   readonly refusals: PacedRefusals
+  readonly #clock: () => number
   readonly #backlogs = new Map<LoadGroup, Backlog>()
   readonly #reads = new SendWindow<L>()
   readonly #writes = new SendWindow<L>()
 
   constructor(timers: Timers) {
+    this.#clock = () => timers.now()
     this.refusals = new PacedRefusals((ms, action) => timers.after(ms, action))
   }
 
@@ -33,7 +35,7 @@ export class Shedding<L extends Probed> {
     const { group, timeoutMs } = call.job
     if (group === undefined) return true
     let backlog = this.#backlogs.get(group)
-    if (backlog === undefined) this.#backlogs.set(group, backlog = new Backlog(waitShare))
+    if (backlog === undefined) this.#backlogs.set(group, backlog = new Backlog(waitShare, this.#clock))
     call.backlogNumber = backlog.enter(now, timeoutMs)
     if (call.backlogNumber > 0) call.backlog = backlog
     return call.backlogNumber > 0
@@ -41,7 +43,8 @@ export class Shedding<L extends Probed> {
 
   /** False if the call must wait for `sweep`. All writes share a window, so that none overtakes another. */
   enterWindow(call: Pending<L>): boolean {
-    return call.isWrite ? this.#writes.enter(call) : call.backlog === null || this.#reads.enter(call)
+    if (call.isWrite) return this.#writes.enter(call)
+    return call.backlog === null || !call.job.needsLeader || this.#reads.enter(call)
   }
 
   /** Sends the calls that have room, and tells the nodes whether the client's own calls explain their late answers. */
@@ -49,7 +52,7 @@ export class Shedding<L extends Probed> {
     let hasLongQueue = this.#reads.isClosed || this.#writes.isClosed
     for (const backlog of this.#backlogs.values()) hasLongQueue ||= backlog.isLong(now)
     for (const node of nodes) node.noteLoad(hasLongQueue, now)
-    const hasLeader = nodes.some(({ role }) => role === "leader" || role === "follower")
+    const hasLeader = nodes.some((node) => node.role !== null && node.canServe(true, now))
     this.#reads.update(now, hasLeader, send)
     this.#writes.update(now, hasLeader, send)
   }

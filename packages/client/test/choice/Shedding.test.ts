@@ -111,14 +111,17 @@ it("nor are the calls that pile up in an outage, although the queue had been gro
 
 // fails-with: window-splits-a-burst
 it("a burst behind late calls leaves at once, since a slow disk takes it in one commit", () => {
-  const traffic = Object.assign(new Traffic(), { latencyMs: 1500, servedPerStep: Infinity })
-  traffic.run(500, 1)
+  const traffic = Object.assign(new Traffic(), { servedPerStep: Infinity })
+  traffic.run(50, 1)
+  Object.assign(traffic, { latencyMs: 1500 }).run(500, 1)
   traffic.run(10, 2000)
   assert.deepStrictEqual(traffic.run(4000, 0), { ok: 2050 })
 })
 
 it("calls that wait for something else do not keep the window closed", () => {
-  const traffic = Object.assign(new Traffic(), { servedPerStep: 0 })
+  const traffic = new Traffic()
+  traffic.run(50, 1)
+  traffic.servedPerStep = 0
   traffic.run(10, 100, { timeoutMs: 60_000 })
   traffic.run(1000, 0)
   traffic.queue.length = 0
@@ -135,6 +138,35 @@ it("a revocation does not overtake the writes that wait in the client", () => {
   traffic.start({ group: null, onEnd: (outcome) => seen.push([outcome, earlier]) })
   traffic.run(4000, 0)
   assert.deepStrictEqual(seen, [["ok", 10]])
+})
+
+// fails-with: takes-latency-for-overload
+it.each(
+  [
+    { before: [0, 0], after: [2, 1500] },
+    { before: [0.2, 1000], after: [2, 1000] },
+    { before: [2, 0], after: [2, 1500] }
+  ] as const
+)("slow answers are no overload: arrivals and latency go from $before to $after", ({ after, before }) => {
+  const traffic = Object.assign(new Traffic(), { servedPerStep: Infinity })
+  traffic.latencyMs = before[1]
+  traffic.run(5000, before[0])
+  traffic.latencyMs = after[1]
+  assert.hasAllKeys(traffic.run(15_000, after[0]), ["ok"])
+  assert.isBelow(traffic.longestMs, after[1] + 100)
+})
+
+it("the calls of a long outage do not blame the client's load", () => {
+  const traffic = new Traffic()
+  traffic.run(1000, 0.5)
+  traffic.servedPerStep = 0
+  assert.hasAllKeys(traffic.run(12_000, 0.5), ["OutcomeUnknown"])
+})
+
+it("stale reads are counted apart from those that need a leader", () => {
+  const options = [{ consistency: "stale" }, undefined] as const
+  const groups = options.map((options) => findLoadGroup({ name: "get", args: ["k"], options }))
+  assert.deepStrictEqual(groups, ["stale", "get"])
 })
 
 it("behind a slow link, shedding does not lower the rate ever further", () => {

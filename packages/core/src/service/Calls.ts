@@ -52,6 +52,8 @@ const tooLate = new Overloaded({
   message: "calls like this one arrive faster than this node serves them; try again later, or make fewer",
   retryAfterMs: shedRetryMs
 })
+/** One burst can exceed a limit by thousands of calls. Only beyond this many are their refusals delayed. */
+const immediateAtLimit = 4096
 /** A starved node refuses a write while others take this share of its timeout. */
 const starvedWaitShare = 1 / 3
 
@@ -63,7 +65,7 @@ export class Calls {
   private readonly node: RaftNode
   private readonly admission: Admission
   private readonly uploads: UploadWaits
-  private readonly shedding = new Shedding()
+  private readonly shedding: Shedding
   private readonly refusals: PacedRefusals
 
   constructor(node: RaftNode, counters?: CallCounters, share?: Share) {
@@ -80,6 +82,7 @@ export class Calls {
     this.uploads = new UploadWaits(node)
     // The observer also runs if the node closes first.
     this.refusals = new PacedRefusals((ms, end) => node.fork(node.clock.sleep(Duration.millis(ms))).addObserver(end))
+    this.shedding = new Shedding(node.state.parts.clock)
     this.node = node
     this.admission = node.state.parts.admission
   }
@@ -297,7 +300,7 @@ export class Calls {
   private refuse<E extends ReadError>(error: E, done: Done<never, E>): void {
     if (error._tag !== "Overloaded") return done(Exit.fail(error))
     this.counters.overloaded++
-    this.refusals.add(() => done(Exit.fail(error)))
+    this.refusals.add(() => done(Exit.fail(error)), error === tooLate ? undefined : immediateAtLimit)
   }
 
   private refuseWrite(mayUseReserve: boolean): NoLeader | Overloaded | Shutdown | StorageFailed | null {

@@ -44,7 +44,7 @@ const makeNodeCalls = (
   node: RaftNode,
   calls: Calls,
   valueBytes: number,
-  others: ServerCalls & Pick<NodeCalls, "txn" | "withShare">
+  others: ServerCalls & Pick<NodeCalls, "txn" | "withOwnBacklogs" | "withShare">
 ): NodeCalls => ({
   ...others,
   nestedTxn: makeNestedCall(node, calls),
@@ -142,6 +142,7 @@ const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Serv
     watch: watchOver(feed),
     copy: servedCopy,
     status: Effect.flatMap(common.reports.latest, (report) => ifOpen(() => status(report))),
+    withOwnBacklogs: () => makeService(node, new Calls(node, calls.counters, calls.share), common),
     withShare: () => makeService(node, calls.withShare(), common)
   })
   return withNodeCalls(service, nodeCalls)

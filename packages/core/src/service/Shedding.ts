@@ -13,10 +13,20 @@ export const checkDemand: ReadDemand = { consistency: "linearizable", minRevisio
 const isSet = ({ _tag }: { readonly _tag: string }): boolean => _tag === "Set"
 
 export class Shedding {
-  readonly #gets = new Backlog(waitShare)
-  readonly #pages = new Backlog(waitShare)
-  readonly #sets = new Backlog(waitShare)
-  readonly #txns = new Backlog(waitShare)
+  readonly #gets: Backlog
+  readonly #pages: Backlog
+  readonly #sets: Backlog
+  readonly #txns: Backlog
+  /** They are served without a leader too, so their answers say nothing about the other reads. */
+  readonly #staleReads: Backlog
+
+  constructor(clock: () => number) {
+    this.#gets = new Backlog(waitShare, clock)
+    this.#pages = new Backlog(waitShare, clock)
+    this.#sets = new Backlog(waitShare, clock)
+    this.#txns = new Backlog(waitShare, clock)
+    this.#staleReads = new Backlog(waitShare, clock)
+  }
 
   /** Null for a write that sets no key. It may release a lock or a ticket, for which others are waiting. */
   findForWrite(command: Command): Backlog | null {
@@ -31,7 +41,8 @@ export class Shedding {
 
   /** Null also for a read that continues at a known revision, such as that of an executed txn's responses. */
   findForRead(demand: ReadDemand): Backlog | null {
-    if (demand === checkDemand || (demand.minRevision > 0 && demand.consistency === "stale")) return null
+    if (demand === checkDemand) return null
+    if (demand.consistency === "stale") return demand.minRevision > 0 ? null : this.#staleReads
     return demand.isPage ? this.#pages : this.#gets
   }
 }

@@ -2,8 +2,8 @@
 import { defaultLimits, DistKv, InvalidRequest, type StartError } from "@distkv/core"
 import {
   backendFor,
-  findCurrent,
   findNodeCalls,
+  followUnshed,
   MemberLanes,
   ReadRedisStatus,
   type RedisStatus
@@ -72,8 +72,8 @@ export const withRedis = <Services>(
     )
     const kv = Context.get(services, DistKv)
     const fork = Effect.runForkWith(yield* Effect.context())
-    let backend = backendFor(kv, fork)
-    const findBackend = () => backend.kv === findCurrent(kv) ? backend : backend = backendFor(kv, fork)
+    const backend = backendFor(kv, fork)
+    const findBackend = followUnshed(kv, fork)
     const insecure = insecureRedis || insecureHttp
     const gate = yield* openGate(backend, host, { insecure, operatorToken, rateLimit, trustLoopback })
     const logInFor = yield* openLogins(gate, redisPassword, plan.password)

@@ -8,9 +8,10 @@
  * Invariants:
  *
  * - A short queue admits every call.
- * - One burst, callers that wait for their answers, and an outage start no shedding: none of them makes the queue grow
- *   again and again while answers come.
+ * - A long wait alone starts no shedding, as in one burst, an outage, or behind a slow disk. The queue must also grow
+ *   while answers come, and for longer than a call normally takes.
  */
+import { BaseLatency } from "./BaseLatency.ts"
 
 /** A sample lasts at least this long, and until it has an answer. */
 const sampleMs = 200
@@ -23,7 +24,9 @@ const growingSamples = 3
 const decay = 0.75
 const shortQueue = 4
 /** Shedding begins with a call that would wait for this share of its timeout. */
-const lateShare = 0.8
+const lateShare = 0.9
+/** A wait of up to this many times the base latency is no sign of overload. */
+const latencyFactor = 2
 /** It lasts for this long after a refusal, which outlasts the delay of `PacedRefusals`. */
 const sheddingMs = 1500
 
@@ -32,6 +35,7 @@ export const shedRetryMs = 2000
 
 export class Backlog {
   readonly #waitShare: number
+  readonly #latency: BaseLatency
   #open = 0
   /** Calls are numbered in the order of their admission. */
   #admitted = 0
@@ -40,8 +44,9 @@ export class Backlog {
   #sampledAt = -Infinity
   #admittedBefore = 0
   #served = 0
-  /** The number of samples in a row in which the queue has grown. */
+  /** The number of samples in a row in which the queue has grown, and the end of the first one. */
   #grown = 0
+  #growsSince = 0
   #recentServed = 0
   #recentMs = 0
   /** Answers per millisecond: the higher of the average and the last sample, and the best average while shedding. */
@@ -52,14 +57,21 @@ export class Backlog {
   #missedTimeoutMs = 0
 
   /** While shedding, a call is admitted if it should wait for less than `waitShare` of its timeout. */
-  constructor(waitShare: number) {
+  constructor(waitShare: number, clock: () => number) {
     this.#waitShare = waitShare
+    this.#latency = new BaseLatency(clock)
+  }
+
+  /** The longest wait that the disks and links explain; infinity before the first answer. */
+  get usualWaitMs(): number {
+    return latencyFactor * this.#latency.ms
   }
 
   /** Returns the number to pass to `leave`, or 0 if the call must be refused. */
   enter(now: number, timeoutMs: number): number {
     if (now - this.#sampledAt >= sampleMs && this.#served > 0) this.#endSample(now)
     if ((this.#grown >= growingSamples || now < this.#shedsUntil) && this.#refuses(now, timeoutMs)) return 0
+    if (this.#admitted === this.#admittedBefore && this.#latency.timedCall === 0) this.#timeNext(now)
     this.#open++
     return ++this.#admitted
   }
@@ -67,6 +79,7 @@ export class Backlog {
   /** A call has ended. It `wasServed` unless it has timed out, or was refused or cancelled. */
   leave(number: number, wasServed: boolean): void {
     if (--this.#open === 0) this.#grown = 0
+    if (number === this.#latency.timedCall) this.#latency.stop(wasServed)
     if (!wasServed) return
     this.#served++
     if (number > this.#newestServed) this.#newestServed = number
@@ -87,16 +100,24 @@ export class Backlog {
     return Math.min(this.#open, this.#admitted - this.#newestServed) / this.#rate
   }
 
+  #timeNext(now: number): void {
+    const state = now < this.#shedsUntil || this.#grown > 1 ? "growing" : this.#open < shortQueue ? "short" : "steady"
+    this.#latency.start(this.#admitted + 1, now, state)
+  }
+
   #refuses(now: number, timeoutMs: number): boolean {
     if (this.#open < shortQueue) return false
     if (now >= this.#shedsUntil) {
       // No answer has come lately. In an outage, the rate says nothing about the wait.
       if (now - this.#sampledAt > sampleMs) return false
+      // The rate follows a rise of the load only after the usual wait.
+      if (now - this.#growsSince < Math.min(timeoutMs, this.usualWaitMs)) return false
       this.#missedTimeoutMs = 0
     }
+    const waitMs = Math.max(this.#waitShare * timeoutMs, Math.min(timeoutMs / 2, this.usualWaitMs))
     if (this.#expectedWaitMs > lateShare * timeoutMs) this.#missedTimeoutMs = Math.max(this.#missedTimeoutMs, timeoutMs)
     // Behind a slow link, a shorter queue lowers the rate. Going by the present rate would shorten it ever further.
-    else if (!this.isShedding(now, timeoutMs) || this.#open < this.#bestRate * this.#waitShare * timeoutMs) return false
+    else if (!this.isShedding(now, timeoutMs) || this.#open < this.#bestRate * waitMs) return false
     this.#shedsUntil = now + sheddingMs
     return true
   }
@@ -106,6 +127,7 @@ export class Backlog {
     const isShedding = now < this.#shedsUntil
     const hasGrown = this.#admitted - this.#admittedBefore > growthFactor * this.#served
     this.#grown = !hasGrown ? 0 : ms > maxSampleMs ? 1 : this.#grown + 1
+    if (this.#grown === 1) this.#growsSince = now
     // Only a sample that has begun with a queue shows how fast calls can be served.
     if (this.#grown > 1 || isShedding) {
       this.#recentServed = decay * this.#recentServed + this.#served

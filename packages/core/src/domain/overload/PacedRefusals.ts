@@ -3,8 +3,6 @@
  * to the event loop, and the queue that refuses it would never get shorter.
  */
 
-/** So many callers of each period are told at once. */
-const immediateCount = 100
 const minPeriodMs = 100
 const maxPeriodMs = 1000
 /** Each delayed refusal lengthens the next period by this much, which is several times the cost of a retry. */
@@ -21,8 +19,8 @@ export class PacedRefusals {
     this.#after = after
   }
 
-  /** Calls `refuse` now, or within a second. */
-  add(refuse: () => void): void {
+  /** Calls `refuse` within a second, and at once if it is among the first `immediateCount` of its period. */
+  add(refuse: () => void, immediateCount = 100): void {
     if (this.#count++ === 0) this.#after(this.#periodMs, () => this.flush())
     if (this.#count <= immediateCount) refuse()
     else this.#delayed.push(refuse)

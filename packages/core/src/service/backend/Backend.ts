@@ -62,6 +62,16 @@ export const backendFor = (given: Service, run: Run): Backend => {
   )
 }
 
+/** Finds the backend of the node that runs now. Its calls are not shed together with the service's others. */
+export const followUnshed = (kv: Service, run: Run): () => Backend => {
+  const make = (current: Service) => ({
+    current,
+    backend: backendFor(findNodeCalls(current)?.withOwnBacklogs?.() ?? current, run)
+  })
+  let known = make(findCurrent(kv))
+  return () => (known.current === findCurrent(kv) ? known : known = make(findCurrent(kv))).backend
+}
+
 /** The direct reads and writes of a service, which go on if it follows one node after another. */
 export const followCalls = (kv: Service, run: Run): Pick<Backend, "get" | "set"> => {
   let backend = backendFor(kv, run)

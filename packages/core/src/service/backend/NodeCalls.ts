@@ -32,6 +32,8 @@ export interface NodeCalls extends DirectCalls, ServerCalls {
   readonly durations?: CallDurations
   /** Makes the same service for one credential, which gets only a share of the node's queues (`Share.ts`). */
   readonly withShare?: () => DistKv["Service"]
+  /** Makes the same service for work that must not be shed with the application's excess (`Shedding.ts`). */
+  readonly withOwnBacklogs?: () => DistKv["Service"]
   /** Hands over the node's vote ahead of a close, and ends when it stands for one again or has closed. */
   readonly expectClose?: Effect.Effect<void>
   /** Runs the first part of the close early: a replica hands over its vote, and still serves. The close must follow. */

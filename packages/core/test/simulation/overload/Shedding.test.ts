@@ -4,6 +4,7 @@ import { SimCluster } from "@distkv/simulator"
 import { leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, it } from "@effect/vitest"
 import { Array as Arr, Effect, Fiber } from "effect"
+import { followUnshed } from "../../../src/service/backend/Backend.ts"
 import { batchKeys, nameKey, setBatch, startStore } from "../memory/LargeStore.ts"
 
 type Service = DistKv["Service"]
@@ -56,6 +57,24 @@ it.each(Object.keys(calls))("an excess of %s is refused without an effect, and t
   assert.isEmpty(DeadlineExceeded.filter(({ at }) => at > 10_000))
   const keys = batches * batchKeys + (name === "writes" ? 5 * success.length : 0)
   assert.strictEqual(cluster.call(id, kv.list({ limit: 1, count: true })).count, keys)
+})
+
+it("calls with backlogs of their own, like those of Redis' journal, are served amid the application's excess", () => {
+  const { cluster, id, kv } = startSlow()
+  const own = followUnshed(kv, Effect.runFork)().kv
+  const tags = new Map([kv, own].map((one) => [one, new Set<string>()]))
+  let n = 0
+  const write = (one: Service) =>
+    Effect.suspend(() => calls["writes"]!(one, n++)).pipe(
+      Effect.exit,
+      Effect.map((exit) => tags.get(one)!.add(tagOf(exit)))
+    )
+  const some = Effect.replicateEffect(Effect.forkDetach(write(kv), { startImmediately: true }), 10)
+  cluster.fork(id, Effect.forever(Effect.delay(some, 20)))
+  cluster.fork(id, Effect.forever(write(own)))
+  cluster.run(12_000)
+  assert.include([...tags.get(kv)!], "Overloaded")
+  assert.notInclude([...tags.get(own)!], "Overloaded")
 })
 
 // fails-with: reads-pages-for-nobody

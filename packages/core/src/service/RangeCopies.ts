@@ -12,8 +12,8 @@ import type { Checked } from "../requests/Checks.ts"
 import type { Page } from "../requests/Page.ts"
 import { owned } from "../requests/Values.ts"
 import { turnWork } from "../store/keys/Work.ts"
+import type { Share } from "./admission/Share.ts"
 import { checkpointWith, checkRunning, readSnapshot, runCopyStep } from "./Backup.ts"
-import type { Share } from "./Share.ts"
 import { readTimes, withTime } from "./TimeLeft.ts"
 
 /** Reads one page, with the index that was applied then. */

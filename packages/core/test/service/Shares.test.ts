@@ -4,7 +4,7 @@ import { Effect, Exit, Layer, Scope, Stream } from "effect"
 import { DistKv, DistKvLayer, MemoryLogStore, MemoryStateStore, MemoryTransport } from "../../src/index.ts"
 import { type Backend, backendFor } from "../../src/internal.ts"
 import { EntriesPage } from "../../src/node/EntriesPage.ts"
-import { maxCopiesOfShare } from "../../src/service/Share.ts"
+import { maxCopiesOfShare } from "../../src/service/admission/Share.ts"
 
 const node = DistKvLayer({
   start: "bootstrap",

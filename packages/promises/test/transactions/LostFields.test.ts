@@ -27,7 +27,7 @@ const openWithWarnings = async (): Promise<{ readonly kv: DistKv; readonly warni
 /** Quotes the names and words. */
 const toJson = (text: string): string => text.replace(/(?<!#)\b(?!null|true)[a-z]+/gi, '"$&"')
 
-/** In `text`, `#1` stands for the given element with that index, and `#p1` for that of `p`. All other objects are new. */
+/** In `text`, `#1` stands for the given element with that index, and `#p1` for that of `p`. Other objects are new. */
 const toResult = (text: string, given: unknown): unknown =>
   JSON.parse(
     toJson(text).replace(/#\w+/g, '"$&"'),

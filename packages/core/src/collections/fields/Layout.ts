@@ -28,7 +28,7 @@ export interface Layouts {
   readonly written: Layout
 }
 
-/** For each written array, the path at which the function was given each of its elements, if that is the very object. */
+/** For each written array, the path at which the function was given each of its elements, if it is that object. */
 export type Origins = ReadonlyMap<string, ReadonlyArray<Path | undefined>>
 
 export const findOrigins = ({ given, written }: Layouts): Origins => {

@@ -16,9 +16,9 @@ import { leaseOf } from "../../requests/Checks.ts"
 import { checkKeepAlives } from "../../requests/KeepAliveChecks.ts"
 import { deadlineOf } from "../../requests/Requests.ts"
 import { type Place, placeOf } from "../../requests/SessionChecks.ts"
+import { checkDemand } from "../admission/Shedding.ts"
 import type { Calls } from "../Calls.ts"
 import { makeLeaseCalls } from "../LeaseCalls.ts"
-import { checkDemand } from "../Shedding.ts"
 import { denyKey, denyRole, forbidden } from "./Reach.ts"
 
 /** The work of checking one key of a lease, in bytes copied. */

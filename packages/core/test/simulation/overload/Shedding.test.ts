@@ -1,7 +1,7 @@
 /** A node that gets more calls than it can serve. Each row that it reads takes some of its time. */
 import { DistKv } from "@distkv/core"
 import { SimCluster } from "@distkv/simulator"
-import { leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
+import { leaderOf, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, it } from "@effect/vitest"
 import { Array as Arr, Effect, Fiber } from "effect"
 import { followUnshed } from "../../../src/service/backend/Backend.ts"
@@ -92,7 +92,7 @@ it("a lease is renewed and revoked while the queue of writes is full, behind the
   const id = leaderOf(cluster)
   const kv = cluster.call(id, Effect.service(DistKv))
   const { id: lease } = cluster.call(id, kv.leases.grant({ ttl: "1m" }))
-  const writes = Arr.makeBy(9, (n) => cluster.fork(id, set(`k${n}`, "v", { lease })))
+  const writes = Arr.makeBy(9, (n) => cluster.fork(id, kv.set(`k${n}`, "v", { lease })))
   const renewal = cluster.fork(id, kv.leases.keepAlive(lease))
   assert.strictEqual(cluster.call(id, kv.leases.revoke(lease)).deleted, 8)
   cluster.run(100)

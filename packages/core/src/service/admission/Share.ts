@@ -5,9 +5,9 @@
  * A server cannot count this itself: a call stays in its queue until the deadline, even if its client has gone.
  */
 import { Effect, type Scope, Semaphore } from "effect"
-import { Overloaded } from "../DistKvError.ts"
-import type { Limits } from "../DistKvSettings.ts"
-import type { Admission } from "../raft/roles/Admission.ts"
+import { Overloaded } from "../../DistKvError.ts"
+import type { Limits } from "../../DistKvSettings.ts"
+import type { Admission } from "../../raft/roles/Admission.ts"
 
 /** Each copy of a large range takes a file, or one of the store's 64 views. */
 export const maxCopiesOfShare = 24

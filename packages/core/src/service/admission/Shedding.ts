@@ -1,8 +1,8 @@
 /** Sorts the calls of one credential by their cost, so that an excess of one kind gets only that kind refused. */
-import type { Command } from "../domain/Command.ts"
-import { Backlog } from "../domain/overload/Backlog.ts"
-import type { Revision } from "../domain/Position.ts"
-import type { ReadDemand } from "../requests/Requests.ts"
+import type { Command } from "../../domain/Command.ts"
+import { Backlog } from "../../domain/overload/Backlog.ts"
+import type { Revision } from "../../domain/Position.ts"
+import type { ReadDemand } from "../../requests/Requests.ts"
 
 /** It is above that of clients, so that they refuse their own excess first, which costs the node nothing. */
 const waitShare = 1 / 3

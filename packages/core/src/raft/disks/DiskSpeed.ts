@@ -93,6 +93,11 @@ export class DiskSpeed {
     return running !== null && running.ms <= 6 * targetWaitMs + running.size * slowestWriteMs
   }
 
+  /** True while a large checkpoint is on time. It takes seconds on a good disk, and syncs most pages at its end. */
+  get isWritingBulk(): boolean {
+    return this.isCheckpointOnTime && this.running!.size >= bulkSize
+  }
+
   /** For how much longer the running checkpoint may hold up the log of a slow disk. It is at most 3 s in all. */
   get checkpointLeftMs(): number {
     const { node, running } = this

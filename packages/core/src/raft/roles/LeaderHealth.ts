@@ -90,7 +90,7 @@ export class LeaderHealth {
   /** A node is late if it still lacks entries that the log held half an election timeout ago. */
   private look(): void {
     const { due, node, replication } = this
-    this.isLate = node.durable.index < due && node.diskSpeed.checkpointLeftMs === 0
+    this.isLate = node.durable.index < due && node.diskSpeed.checkpointLeftMs === 0 && !node.diskSpeed.isWritingBulk
     let bytes: number | null = null
     for (const [id, progress] of replication.progress) {
       progress.look(due, node.now)
@@ -125,6 +125,8 @@ export class LeaderHealth {
     if (this.isSlowedByOwnDisk && isQuorum(node.membership, this.hasFastDisk)) {
       return { text: "its disk is slower than those of the other voters", isBetterOff: this.hasFastDisk }
     }
+    // The followers write the same pages, a moment earlier or later.
+    if (node.diskSpeed.isWritingBulk) return null
     if (!this.isLate && !this.isLogStuckFor(electionTimeout / 2)) return null
     // Such a node has kept up for a while, and already holds entries that this disk lacks.
     const isBetterOff = (id: NodeId) =>

@@ -181,3 +181,19 @@ it("keys that expire together leave room for small writes", () => {
   }
   assert.isEmpty(cluster.call("n1", Effect.flatMap(DistKv, (kv) => kv.list({ prefix: "users/" }))).entries)
 })
+
+// fails-with: hands-over-behind-a-large-checkpoint
+it("a leader stays although its log waits for a second at the end of a long, large checkpoint", () => {
+  const cluster = startStore(3, () => 6 * bound)
+  const [leader, { elections }] = [cluster.leader()!, cluster.view]
+  const { logDevice, stateDevice } = cluster.node(leader).disk
+  stateDevice.faults.minDelayMs = 7000
+  for (let batch = 0; batch < 30; batch++) cluster.fork(leader, setBatch(batch))
+  cluster.run(5000)
+  logDevice.hang()
+  cluster.fork(leader, set("session", "v"))
+  cluster.run(1200)
+  logDevice.resume()
+  cluster.run(2000)
+  assert.strictEqual(cluster.view.elections, elections)
+})

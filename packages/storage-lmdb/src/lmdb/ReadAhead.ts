@@ -37,6 +37,7 @@ export class ReadAhead {
   private lookUpBytes: number
   /** How much longer scans may wait for the disk without being judged. */
   private warmingMs: number
+  private isUrgent = false
   private isOn = true
   private openScans = 0
   /** Whether scans read ahead, and what they have read and waited since that was decided. */
@@ -82,8 +83,15 @@ export class ReadAhead {
     }
   }
 
-  /** The rows of a range. The iterator must be drained or returned in the same turn. */
-  scan<Row extends { readonly key: Buffer; readonly value: Buffer }>(rows: Iterable<Row>): Iterable<Row> {
+  /**
+   * The rows of a range. The iterator must be drained or returned in the same turn. Writes may wait for a scan that
+   * `isUrgent`, such as that of a deletion, so it does not warm the cache.
+   */
+  scan<Row extends { readonly key: Buffer; readonly value: Buffer }>(
+    rows: Iterable<Row>,
+    isUrgent = false
+  ): Iterable<Row> {
+    this.isUrgent = isUrgent
     return this.map === null ? rows : this.follow(rows[Symbol.iterator]())
   }
 
@@ -109,10 +117,11 @@ export class ReadAhead {
     const waitMs = readDiskWaitMs()
     const result = timeRead(read)
     scans.bytes += measure(result)
-    this.warmingMs -= readDiskWaitMs() - waitMs
+    const warms = this.warmingMs > 0 && !this.isUrgent
+    if (warms) this.warmingMs -= readDiskWaitMs() - waitMs
     if (scans.readsAhead && scans.bytes > cachedBytes) this.scans = { readsAhead: false, bytes: 0, waitsLeft: 1 }
     else if (readDiskWaitMs() > waitMs && --scans.waitsLeft === 0) {
-      const readsAhead = !scans.readsAhead || this.warmingMs > 0 || scans.bytes >= judgedWaits * payingBytes
+      const readsAhead = !scans.readsAhead || warms || scans.bytes >= judgedWaits * payingBytes
       this.scans = { readsAhead, bytes: 0, waitsLeft: readsAhead ? judgedWaits : retryWaits }
     }
     return result

@@ -33,7 +33,7 @@ export const openRange = (held: HeldView, { at, scan }: ViewRange, wantedBytes =
   let givenBytes = 0
   const take = readStoredRange(
     {
-      scanUnsafe: (rest) => scanRows(tables, view, rest, givenBytes > wantedBytes),
+      scanUnsafe: (rest) => scanRows(tables, view, rest, { lengthsOnly: givenBytes > wantedBytes }),
       deletedUnsafe: (rest) => rows.deleted(rest),
       entryAtUnsafe: (...search) => rows.entryAt(past!, ...search)
     },

@@ -29,14 +29,14 @@ export function* scanRows(
   tables: StateTables,
   view: ViewOptions,
   scan: Scan,
-  lengthsOnly = false
+  { isUrgent = false, lengthsOnly = false }: Partial<Record<"isUrgent" | "lengthsOnly", boolean>>
 ): Generator<Entry, void, undefined> {
   const range = rangeOfScan(scan)
   if (range === null) return
   const findValue = scan.keysOnly || lengthsOnly ? null : tables.finder(view)
   const rows = reading(
     doing,
-    () => tables.readAhead.scan(uncopied(tables.kv).getRange({ ...range, ...view }))[Symbol.iterator]()
+    () => tables.readAhead.scan(uncopied(tables.kv).getRange({ ...range, ...view }), isUrgent)[Symbol.iterator]()
   )
   try {
     while (true) {

@@ -62,7 +62,7 @@ export class StateReads {
 
   scanUnsafe(scan: Scan): Iterable<Entry> {
     this.checkPresent()
-    return scanRows(this.state.tables, this.state.view, scan)
+    return scanRows(this.state.tables, this.state.view, scan, { isUrgent: true })
   }
 
   eventAtUnsafe(revision: Revision, key?: Key): HistoryEvent | undefined {

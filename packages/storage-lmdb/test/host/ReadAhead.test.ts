@@ -62,6 +62,12 @@ describe("a file that is larger than the cache", () => {
     assert.closeTo(kernel.missesWithReadAhead, 11_000, 500)
   })
 
+  it("does not warm it in a scan for which writes may wait", () => {
+    const { kernel, readAhead, readRows } = openLargeFile(800)
+    assert.lengthOf([...readAhead.scan(readRows(30_000, 3), true)], 30_000)
+    assert.isBelow(kernel.missesWithReadAhead, kernel.misses / 100)
+  })
+
   it("closes the cursor of a scan that ends early", () => {
     const { kernel, readAhead, readRows } = openLargeFile()
     const rows = readRows(100, 100)

@@ -66,7 +66,7 @@ const runNode = async (root: string, args: Command, limitMs: number, build?: str
 }
 
 /** These files start many processes, so they get the builds that they have in the gate. */
-const processTests = /^packages\/(server|promises)\/.*\.(slow|long)\.test\.ts$/
+const processTests = /^packages\/(server|promises)\/(.*\.(slow|long)|test\/process\/.*)\.test\.ts$/
 
 const runTests = async (root: string, path: string, pattern: string, limitMs: number): Promise<Outcome> => {
   const build = processTests.test(path) ? join(root, "tests", "dist", "distkv") : undefined

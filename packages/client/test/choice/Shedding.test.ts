@@ -95,7 +95,7 @@ it("other kinds of call, releases and patient callers are still served", () => {
 it("callers that wait for their answers are not refused, although they need most of their timeout", () => {
   const traffic = new Traffic()
   const repeat = (): void => traffic.start({ onEnd: repeat })
-  for (let i = 0; i < 450; i++) repeat()
+  for (let i = 0; i < 480; i++) repeat()
   assert.deepStrictEqual(traffic.run(10_000, 0), { ok: 1000 })
 })
 

@@ -171,9 +171,9 @@ it.each(
 
 it("keys that expire together leave room for small writes", () => {
   const cluster = startStore(1, () => bound)
-  for (let batch = 0; batch < 16; batch++) cluster.call("n1", setExpiringBatch(batch, 3000))
-  slowCheckpoints(cluster)
-  for (let i = 0; i < 120; i++) {
+  for (let batch = 0; batch < 24; batch++) cluster.call("n1", setExpiringBatch(batch, 3000))
+  slowCheckpoints(cluster, 1500)
+  for (let i = 0; i < 400; i++) {
     const began = cluster.now
     cluster.call("n1", set("session", "v"))
     assert.isBelow(cluster.now - began, 50)

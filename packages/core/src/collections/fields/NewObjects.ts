@@ -76,13 +76,21 @@ export class NewObjects {
     for (const name of names) this.collect([...path, name], value[name], older.map((one) => readField(one, name)))
   }
 
-  /** Each stored element accounts for one equal element. */
+  /**
+   * Each stored element accounts for one equal element. That fails for objects once a different element is gone,
+   * because the equal one may be what is left of it.
+   */
   private collectElements(path: Path, elements: ReadonlyArray<unknown>, older: ReadonlyArray<unknown>): void {
     const isOpen = (index: number): boolean => !this.untouched.has(JSON.stringify([...path, index]))
     if (!elements.some((_, index) => isOpen(index))) return
     const readings = older.map((array) => Map.groupBy(listSteps(array), (i) => toCanonical(readField(array, i))))
-    for (const [text, equal] of Map.groupBy(elements.keys(), (i) => toCanonical(elements[i]))) {
-      if (readings.some((stored) => (stored.get(text)?.length ?? 0) >= equal.length)) continue
+    const written = Map.groupBy(elements.keys(), (i) => toCanonical(elements[i]))
+    const whole = readings.filter((stored) =>
+      stored.size === 1 || stored.entries().every(([text, equal]) => (written.get(text)?.length ?? 0) >= equal.length)
+    )
+    for (const [text, equal] of written) {
+      const sources = typeof elements[equal[0]!] === "number" ? readings : whole
+      if (sources.some((stored) => (stored.get(text)?.length ?? 0) >= equal.length)) continue
       const index = equal.find(isOpen)
       if (index !== undefined) this.collect([...path, index], elements[index], [])
     }

@@ -274,10 +274,16 @@ export class PendingReads {
     const isLeft = served < ready.length
     ready.splice(0, served)
     if (unfinished.length > 0) {
-      this.ready = this.begun.size < unfinishedMost ? ready.concat(unfinished) : unfinished.concat(ready)
+      this.ready = this.begun.size < unfinishedMost ? ready.concat(unfinished) : this.putBegunFirst()
       this.unfinished = []
     }
     if (isLeft) moveToBack(this.ready, findShare, share)
+  }
+
+  /** A read that went behind a long queue after each of its turns would miss its deadline, and waste its work. */
+  private putBegunFirst(): Array<PendingRead> {
+    const { begun, ready } = this
+    return [...begun].sort((a, b) => a.deadline - b.deadline).concat(ready.filter((read) => !begun.has(read)))
   }
 
   private leave(read: PendingRead): void {

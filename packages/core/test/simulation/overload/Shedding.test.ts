@@ -9,17 +9,16 @@ import { batchKeys, nameKey, setBatch, startStore } from "../memory/LargeStore.t
 
 type Service = DistKv["Service"]
 
-/** A list fits into one turn. Otherwise it would be read twice, since the cache is tiny. */
-const rowMs = 3
 const batches = 20
 
-const startSlow = () => {
+/** The cache holds a fifth of the rows. So each call misses it, but a list of several turns finds its own rows. */
+const startSlow = (rowMs = 10) => {
   const cluster = startStore(1, () => undefined)
   const id = cluster.leader()!
   for (let batch = 0; batch < batches; batch++) cluster.call(id, setBatch(batch))
   cluster.run(12_000)
   cluster.crash(id)
-  Object.assign(cluster.node(id).disk.memory, { missMs: rowMs, cachedRows: 8 })
+  Object.assign(cluster.node(id).disk.memory, { missMs: rowMs, cachedRows: 200 })
   cluster.restart(id)
   cluster.converge()
   return { cluster, id, kv: cluster.call(id, Effect.service(DistKv)) }
@@ -31,9 +30,12 @@ const calls: Record<string, (kv: Service, n: number) => Effect.Effect<unknown, u
   writes: (kv, n) => kv.setMany(Arr.makeBy(5, (i) => [`new/${n}/${i}`, "v"] as const))
 }
 
-// fails-with: node-sheds-nothing
-it.each(Object.keys(calls))("an excess of %s is refused without an effect, and the rest keeps its rate", (name) => {
-  const { cluster, id, kv } = startSlow()
+/** At 3 ms for a row, a list fits into one turn. */
+const loads = Object.keys(calls).flatMap((name) => [3, 10].map((rowMs) => [name, rowMs] as const))
+
+// fails-with: node-sheds-nothing, begun-reads-queue-again
+it.each(loads)("an excess is refused without an effect, and the rest keeps its rate: %s, %i ms", (name, rowMs) => {
+  const { cluster, id, kv } = startSlow(rowMs)
   const began = cluster.now
   const ends: Array<{ readonly n: number; readonly tag: string; readonly at: number }> = []
   let started = 0
@@ -59,8 +61,9 @@ it.each(Object.keys(calls))("an excess of %s is refused without an effect, and t
   assert.strictEqual(cluster.call(id, kv.list({ limit: 1, count: true })).count, keys)
 })
 
+// fails-with: redis-shares-the-backlogs
 it("calls with backlogs of their own, like those of Redis' journal, are served amid the application's excess", () => {
-  const { cluster, id, kv } = startSlow()
+  const { cluster, id, kv } = startSlow(3)
   const own = followUnshed(kv, Effect.runFork)().kv
   const tags = new Map([kv, own].map((one) => [one, new Set<string>()]))
   let n = 0
@@ -92,10 +95,11 @@ it("a lease is renewed and revoked while the queue of writes is full, behind the
   const id = leaderOf(cluster)
   const kv = cluster.call(id, Effect.service(DistKv))
   const { id: lease } = cluster.call(id, kv.leases.grant({ ttl: "1m" }))
+  const other = cluster.call(id, kv.leases.grant({ ttl: "1m" }))
   const writes = Arr.makeBy(9, (n) => cluster.fork(id, kv.set(`k${n}`, "v", { lease })))
-  const renewal = cluster.fork(id, kv.leases.keepAlive(lease))
+  const renewal = cluster.fork(id, kv.leases.keepAlive(other.id))
   assert.strictEqual(cluster.call(id, kv.leases.revoke(lease)).deleted, 8)
   cluster.run(100)
   assert.strictEqual(tagOf(writes[8]!.pollUnsafe()!), "Overloaded")
-  assert.notStrictEqual(tagOf(renewal.pollUnsafe()!), "Overloaded")
+  assert.strictEqual(tagOf(renewal.pollUnsafe()!), "success")
 })

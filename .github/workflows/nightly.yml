@@ -14,6 +14,8 @@ jobs:
     container:
       image: node:24-bookworm # the judges and the check of deploy need Debian 12
       options: --privileged --init --cgroupns=host # for namespaces, mounts and cgroups
+      volumes:
+        - /mnt/tmp:/tmp # the runner's large disk, since one part needs 46 GB
     steps:
       - uses: actions/checkout@v4
         with:
@@ -21,9 +23,11 @@ jobs:
       - run: |
           git config --global --add safe.directory "$PWD"
           git config --global --add safe.directory "$PWD/.git"
+          chmod 1777 /tmp
           apt-get -qq update
           apt-get -qq install --no-install-recommends bubblewrap chromium fonts-dejavu-core iproute2 nginx \
-            openssh-client pkg-config prometheus python3-redis redis-server redis-tools strace systemd valgrind
+            openssh-client pkg-config prometheus python3-redis redis-server redis-tools strace systemd \
+            util-linux-extra valgrind
       - uses: mamba-org/setup-micromamba@v2
       - run: |
           micromamba create -y -p "$RUNNER_TEMP/tools" -c conda-forge docker-compose etcd \

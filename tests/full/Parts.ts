@@ -112,8 +112,8 @@ const chaosNeeds: Readonly<Record<string, ReadonlyArray<string>>> = {
   platforms: ["minio"],
   client: ["nginx"],
   access: ["chromium"],
-  "size cold": ["cgroup v1", "fincore"],
-  "size compared": ["cgroup v1", "fincore"],
+  "size cold": ["fincore"],
+  "size compared": ["fincore"],
   "size ten-million": ["46 GB of disk"]
 }
 

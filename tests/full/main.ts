@@ -1,6 +1,6 @@
 /** `npm run test:full`: the queue of all tests that are too long for the gate. */
 import { checkOut, findCommit, hasTool, releases, repository, runInGroup, system } from "@distkv/harness"
-import { existsSync, mkdirSync, readFileSync, statfsSync, symlinkSync, writeFileSync } from "node:fs"
+import { mkdirSync, readFileSync, statfsSync, symlinkSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { pathToFileURL } from "node:url"
@@ -48,7 +48,6 @@ const readFreeBytes = ({ bavail, bsize } = statfsSync(tmpdir())): number => bava
 const conditions: Readonly<Record<string, () => boolean>> = {
   "idle": () => true,
   "root": () => process.platform === "linux" && process.getuid?.() === 0,
-  "cgroup v1": () => existsSync("/sys/fs/cgroup/blkio/cgroup.procs"),
   "46 GB of disk": () => readFreeBytes() >= 46e9,
   "chromium": () =>
     Boolean(process.env["DISTKV_CHROMIUM"]) || ["chromium", "google-chrome", "chromium-browser"].some(hasTool),

@@ -41,11 +41,17 @@ const findDevice = (directory: string): string => {
 type Limited = Pick<ChaosNode, "directory" | "process">
 type Limit = readonly [file: string, text: string]
 
+const hasLegacy = (controller: string): boolean => existsSync(`/sys/fs/cgroup/${controller}/cgroup.procs`)
+
 /** Moves a running node into a new cgroup, of version 1 if the machine has that. The returned function undoes it. */
-const limit = (node: Limited, controller: string, legacy: ReadonlyArray<Limit>, unified?: Limit): () => void => {
-  const isLegacy = existsSync(`/sys/fs/cgroup/${controller}/cgroup.procs`)
-  const limits = isLegacy ? legacy : unified && [unified]
-  if (limits === undefined) throw new Error(`this scenario needs the cgroup controller ${controller} of version 1`)
+const limit = (
+  node: Limited,
+  controller: string,
+  legacy: ReadonlyArray<Limit>,
+  ...unified: Array<Limit>
+): () => void => {
+  const isLegacy = hasLegacy(controller)
+  const limits = isLegacy ? legacy : unified
   const own = new RegExp(isLegacy ? `^\\d+:[^:]*\\b${controller}\\b[^:]*:(.*)$` : "^0::(.*)$", "m")
   const path = own.exec(readFileSync("/proc/self/cgroup", "utf8"))![1]!
   const parent = join("/sys/fs/cgroup", isLegacy ? controller : "", path)
@@ -68,10 +74,15 @@ export const limitWrites = (node: ChaosNode, perSecond: number): () => void => {
   return limit(node, "blkio", [legacy], ["io.max", `${device} wiops=${perSecond}`])
 }
 
-/** Limits reads and writes, each to this rate. It needs version 1, where the node stays in its memory cgroup. */
-export const limitOperations = (node: Limited, perSecond: number): () => void => {
-  const text = `${findDevice(node.directory)} ${perSecond}`
-  return limit(node, "blkio", [["blkio.throttle.read_iops_device", text], ["blkio.throttle.write_iops_device", text]])
+/** Limits reads and writes, each to this rate. With version 2, the node would lose its memory limit by a move. */
+export const limitOperations = (node: Limited, perSecond: number, memoryGroup: string): () => void => {
+  const device = findDevice(node.directory)
+  const legacy = ["read", "write"].map((way): Limit => [`blkio.throttle.${way}_iops_device`, `${device} ${perSecond}`])
+  if (hasLegacy("blkio")) return limit(node, "blkio", legacy)
+  const setRate = (rate: number | "max"): void =>
+    writeFileSync(join(memoryGroup, "io.max"), `${device} riops=${rate} wiops=${rate}`)
+  setRate(perSecond)
+  return () => setRate("max")
 }
 
 export const limitCpu = (node: ChaosNode, cores: number): () => void =>

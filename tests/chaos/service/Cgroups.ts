@@ -1,7 +1,7 @@
 /** Memory cgroups, which limit a process as its container would. They need Linux, and the right to make one. */
 import { type Command, endAll } from "@distkv/harness"
 import { mkdirSync, readFileSync, rmdirSync, writeFileSync } from "node:fs"
-import { join } from "node:path"
+import { dirname, join } from "node:path"
 
 const groups: Array<string> = []
 
@@ -35,6 +35,9 @@ export const limitMemory = (
   const procs = join(group, "cgroup.procs")
   return ["sh", "-c", 'echo $$ > "$0" && exec "$@"', procs, ...command]
 }
+
+/** The cgroup in which a command of `limitMemory` starts. */
+export const findGroup = (command: Command): string => dirname(command.find((word) => word.endsWith("/cgroup.procs"))!)
 
 /** Runs a scenario, and removes its cgroups. */
 export const withContainers = async <Result>(play: () => Promise<Result>): Promise<Result> => {

@@ -5,6 +5,7 @@ import { join } from "node:path"
 import type { Project } from "../client/Projects.ts"
 import type { StatusJson } from "../cluster/ChaosNode.ts"
 import { limitOperations } from "../disks/Throttles.ts"
+import { findGroup } from "../service/Cgroups.ts"
 import { ask, awaitSuccess, guard, measure, stop } from "./Processes.ts"
 import type { Way } from "./programs/Stores.ts"
 
@@ -82,7 +83,7 @@ export const startNode = async (deployment: Deployment, node: StoreNode): Promis
   // Only without an IPC channel does the program choose its own heap, as it does for users.
   const { child, listening } = spawnNode({ program, dataDir: directory, flags, env, ipc: false })
   measure(node.process = guard(child, logFileFor(directory)), name)
-  if (isThrottled) child.once("exit", limitOperations(node, setup.iops))
+  if (isThrottled) child.once("exit", limitOperations(node, setup.iops, findGroup(container)))
   await listening(patienceMs)
 }
 

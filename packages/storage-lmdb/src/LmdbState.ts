@@ -273,7 +273,7 @@ export class LmdbState {
     if (past === null || position === null || this.discardedFor !== null) return true
     const batch = new Batch()
     const { isDone, isWithinReach, swept } = await sweepAlone(tables, batch, past, position.compactRevision)
-    if (batch.size === 0) return isDone
+    if (batch.size === 0 && isDone) return true
     if (isWithinReach) this.meta.raiseFormat(batch, formats.nearLinks)
     const next = { ...past, swept }
     this.meta.put(batch, pastRow, next)

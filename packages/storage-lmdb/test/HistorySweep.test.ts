@@ -4,9 +4,11 @@ import { PastScript } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { join } from "node:path"
+import { vi } from "vitest"
 import type { DiskFunctions } from "../src/io/Disk.ts"
 import { Disk, realDisk } from "../src/io/Disk.ts"
-import { sweptAtOnce } from "../src/tables/HistorySweep.ts"
+import { blocksAtOnce, sweptAtOnce } from "../src/tables/HistorySweep.ts"
+import { StateTables } from "../src/tables/StateTables.ts"
 import { countRows } from "./damage.ts"
 import { noOps, openDirectory, someIdentity, temporaryDirectory } from "./directories.ts"
 import { entryAt } from "./entryAt.ts"
@@ -63,3 +65,36 @@ describe("a cut of a long history", () => {
       assert.isAtLeast(commits, Math.floor((values + deletions) / (2 * sweptAtOnce)))
     }), 60_000)
 })
+
+// fails-with: sweeps-all-blocks-at-once
+it.live(
+  "a small checkpoint reads only a part of a long cut, and later batches read the rest",
+  () =>
+    Effect.gen(function*() {
+      const reads = vi.spyOn(StateTables.prototype, "readBlock")
+      yield* Effect.addFinalizer(() => Effect.sync(() => reads.mockRestore()))
+      const readsByCommit: Array<number> = []
+      const commit: DiskFunctions["commit"] = (run) => {
+        readsByCommit.push(reads.mock.calls.length)
+        reads.mockClear()
+        return run()
+      }
+      const directory = yield* temporaryDirectory
+      const { log, state } = yield* Effect.provideService(openDirectory({ directory }), Disk, { ...realDisk, commit })
+      yield* log.saveIdentity(someIdentity)
+      yield* log.write({ hardState: null, entries: noOps(1, 1, 10) })
+      const script = new PastScript()
+      const block = Object.fromEntries(keys.slice(0, 32).map((key) => [key, new Uint8Array(1000)]))
+      for (let i = 0; i < 2 * blocksAtOnce; i++) script.write(block)
+      script.write({ key0: null })
+      yield* state.checkpoint(script.checkpoint())
+      const countDeleted = (): number => [...state.past!.deletedUnsafe(everything)].length
+      assert.strictEqual(countDeleted(), 1)
+      script.write({ other: "first" })
+      script.compactRevision = script.revision - 1
+      yield* state.checkpoint(script.checkpoint())
+      while (countDeleted() > 0) yield* Effect.sleep(10)
+      assert.closeTo(Math.max(...readsByCommit), blocksAtOnce, blocksAtOnce / 8)
+    }),
+  60_000
+)

@@ -98,7 +98,8 @@ export class CheckpointBatch {
   private async addPast(past: PastWriter): Promise<void> {
     const { batch, checkpoint: { history, meta: { compactRevision } }, links, tables, turns, writer } = this
     const unlinked = beyondReach(past.past.since, compactRevision)
-    this.swept = await new HistorySweep(tables, past.deleted, batch, turns).run(past.past, compactRevision)
+    const sweep = new HistorySweep(tables, past.deleted, batch, turns, history.length)
+    this.swept = await sweep.run(past.past, compactRevision)
     for (const event of history) {
       links.advance(event.revision, writer.historyBytes)
       if (event.revision > compactRevision) {

@@ -24,16 +24,28 @@ const doing = "the history cannot be read"
 
 /** Approximate number of rows that one batch removes. */
 export const sweptAtOnce = 4096
+/**
+ * The blocks that a batch without events reads, and removes. Each may take a read from the disk, and a small checkpoint
+ * that took seconds would look like a stalled disk.
+ */
+export const blocksAtOnce = 256
+/** A block holds more events than this, unless their values are so large that a checkpoint has only a few. */
+const eventsPerBlock = 8
 
 /**
  * Removes the blocks whose events are all at or below `revision`. The last block that begins there may reach beyond it,
  * so it stays; reads skip its older events. Returns false if there are more.
  */
-export const removeBlocks = ({ history }: StateTables, batch: Batch, revision: number): boolean => {
+export const removeBlocks = (
+  { history }: StateTables,
+  batch: Batch,
+  revision: number,
+  most: number = sweptAtOnce
+): boolean => {
   const end = blockKey(revision + 1, 0)
-  const keys = reading(doing, () => [...history.getKeys({ end, limit: sweptAtOnce + 1 })])
+  const keys = reading(doing, () => [...history.getKeys({ end, limit: most + 1 })])
   for (const key of keys.slice(0, -1)) batch.remove(history, key)
-  return keys.length <= sweptAtOnce
+  return keys.length <= most
 }
 
 export interface Swept {
@@ -50,10 +62,12 @@ export class HistorySweep {
   private readonly deleted: DeletedRows
   private readonly batch: Batch
   private readonly turns: Turns
+  private readonly maxBlocks: number
   private removed = 0
 
-  /** The caller flushes `deleted` into the batch. */
-  constructor(tables: StateTables, deleted: DeletedRows, batch: Batch, turns: Turns) {
+  /** The caller flushes `deleted` into the batch. With `newEvents`, it sweeps more, so that it keeps up. */
+  constructor(tables: StateTables, deleted: DeletedRows, batch: Batch, turns: Turns, newEvents: number = 0) {
+    this.maxBlocks = Math.min(sweptAtOnce, blocksAtOnce + Math.ceil(newEvents / eventsPerBlock))
     this.tables = tables
     this.deleted = deleted
     this.batch = batch
@@ -65,7 +79,7 @@ export class HistorySweep {
     const swept = await this.sweepEvents(past.swept, past.since, compactRevision)
     const history = new HistoryReader(this.tables, () => undefined)
     const unlinked = reading(doing, () => unlinkedUpTo(past, compactRevision, (at) => history.bytesUpTo(at)))
-    const areBlocksGone = removeBlocks(this.tables, this.batch, Math.min(swept, unlinked))
+    const areBlocksGone = removeBlocks(this.tables, this.batch, Math.min(swept, unlinked), this.maxBlocks)
     const isWithinReach = unlinked > beyondReach(past.since, compactRevision)
     return { swept, isDone: swept === compactRevision && areBlocksGone, isWithinReach }
   }
@@ -76,10 +90,12 @@ export class HistorySweep {
     const from = before + 1
     const start = blockKey(from, 0)
     let key = this.keyIn({ start, reverse: true }) ?? this.keyIn({ start })
+    let blocks = 0
     while (key !== undefined && revisionOfBlock(key) <= compactRevision) {
       // A revision of several blocks is finished first, or it would begin anew each time.
       const reached = revisionOfBlock(key) - 1
-      if (this.removed >= sweptAtOnce && reached >= from) return reached as Revision
+      const isFull = ++blocks > this.maxBlocks || this.removed >= sweptAtOnce
+      if (isFull && reached >= from) return reached as Revision
       const block = this.read(key)
       this.sweepBlock(block, from, since, compactRevision)
       if (this.turns.isOver(block.bytes.length)) await this.turns.next()

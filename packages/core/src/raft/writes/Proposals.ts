@@ -20,6 +20,8 @@ export class Proposals {
   private readonly node: Pick<NodeState, "diskSpace" | "now" | "parts" | "writes">
   private readonly leader: LeaderParts
   private readonly holdsAll: () => boolean
+  /** True if a write was parked before it could try to pass those that wait for memory. */
+  private hasUnjudged = false
 
   /** `holdsAll` is true while no write at all may enter the log. */
   constructor(node: Proposals["node"], leader: LeaderParts, holdsAll: () => boolean) {
@@ -51,14 +53,17 @@ export class Proposals {
   }
 
   takeParked(): void {
-    if (this.holdsAll() || this.leader.log.memory.holdsWrites) return
+    if (this.holdsAll() || (this.leader.log.memory.holdsWrites && !this.hasUnjudged)) return
+    this.hasUnjudged = false
     for (const write of this.node.writes.takeParked()) if (write.phase === "Parked") this.propose(write)
   }
 
   private mustWait(write: PendingWrite): boolean {
     const { memory } = this.leader.log
-    if (this.holdsAll()) return true
+    const holdsAll = this.holdsAll()
+    const isBehind = this.node.writes.parkedCount > 0
+    if (!holdsAll && memory.holdsWrites && !(isBehind && this.hasUnjudged)) return !memory.letsOvertake(write)
     // Without a comparison of their keys, no write passes a parked one.
-    return memory.holdsWrites ? !memory.letsOvertake(write) : this.node.writes.parkedCount > 0
+    return this.hasUnjudged = holdsAll || isBehind
   }
 }

@@ -197,3 +197,20 @@ it("a leader stays although its log waits for a second at the end of a long, lar
   cluster.run(2000)
   assert.strictEqual(cluster.view.elections, elections)
 })
+
+// fails-with: paused-small-writes-wait-for-memory
+it("a small write that has waited for the leader's disk still passes the import", () => {
+  const cluster = slowCheckpoints(startStore(1, () => bound), 4000)
+  const { logDevice } = cluster.node("n1").disk
+  for (let batch = 0; batch < 20; batch++) cluster.fork("n1", setBatch(batch))
+  cluster.run(500)
+  logDevice.hang()
+  cluster.fork("n1", set("first", "v"))
+  cluster.run(900)
+  const paused = cluster.fork("n1", set("session", "v"))
+  cluster.run(10)
+  logDevice.resume()
+  cluster.run(500)
+  assert.isTrue(isDone(paused))
+  assert.strictEqual(tagOf(paused.pollUnsafe()!), "success")
+})

@@ -4,7 +4,7 @@
  *
  * Invariants:
  *
- * - Behind slow disks or links, no call waits here. The window would open too slowly for them.
+ * - Once an answer has shown slow disks or links, no call waits here. The window would open too slowly for them.
  * - Calls leave in the order of their start.
  * - Unless calls are being shed, those that start between two sweeps leave together. A slow disk takes a burst in one
  *   commit, but not in many small ones.

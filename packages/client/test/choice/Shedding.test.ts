@@ -20,6 +20,8 @@ class Traffic {
   ends: Array<{ readonly outcome: string; readonly tookMs: number }> = []
   servedPerStep = 1
   latencyMs = 0
+  /** The link takes so many calls, and the rest wait unsent. */
+  window = Infinity
 
   start({ group = "set", onEnd, timeoutMs = 5000 }: Start = {}): void {
     const { queue, scene } = this
@@ -33,7 +35,10 @@ class Traffic {
       send: (link, attempt) => {
         link.attempts.push(attempt)
         attempt.isSent = true
-        if (link.url === "a") queue.push({ attempt, at: scene.time })
+        if (link.url !== "a") return
+        const one = { attempt, at: scene.time }
+        attempt.isSent = queue.push(one) <= this.window
+        attempt.abandon = () => void (attempt.isSent || queue.splice(queue.indexOf(one), 1))
       },
       done: (failure) => {
         this.ends.push({ outcome: failure?._tag ?? "ok", tookMs: scene.time - at })
@@ -51,6 +56,7 @@ class Traffic {
       scene.run(stepMs)
       for (let i = 0; i < this.servedPerStep && queue.length > 0 && queue[0]!.at + this.latencyMs <= scene.time; i++) {
         queue.shift()!.attempt.succeed(null)
+        if (queue.length >= this.window) queue[this.window - 1]!.attempt.isSent = true
       }
     }
     return Object.fromEntries(Array.from(Map.groupBy(this.ends, (end) => end.outcome), ([k, all]) => [k, all.length]))
@@ -75,9 +81,11 @@ it.each([3, 10])("at %i times the capacity, the excess is refused unsent, and th
 
 // fails-with: sends-calls-that-waited-too-long, client-has-no-window
 it("calls that were admitted before the overload was known are not sent at their last moment", () => {
-  const traffic = new Traffic()
-  assert.hasAllKeys(traffic.run(8000, 12), ["ok", "Overloaded"])
-  assert.isBelow(traffic.longestMs, 4000)
+  for (const [factor, window] of [[12, Infinity], [20, 200]] as const) {
+    const traffic = Object.assign(new Traffic(), { window })
+    assert.hasAllKeys(traffic.run(8000, factor), ["ok", "Overloaded"])
+    assert.isBelow(traffic.longestMs, 4000)
+  }
 })
 
 it("other kinds of call, releases and patient callers are still served", () => {

@@ -21,7 +21,7 @@ import { shedRetryMs } from "../domain/overload/Backlog.ts"
 import { PacedRefusals } from "../domain/overload/PacedRefusals.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
-import { type PendingRead, type ReadSettlement } from "../raft/reads/PendingReads.ts"
+import { isServable, type PendingRead, type ReadSettlement } from "../raft/reads/PendingReads.ts"
 import { holdsLease } from "../raft/reads/VoteWithholding.ts"
 import type { Admission } from "../raft/roles/Admission.ts"
 import { type PendingWrite, pendingWrite, type WriteSettlement } from "../raft/writes/PendingWrite.ts"
@@ -240,6 +240,7 @@ export class Calls {
         this.countRead(-1)
         if (settlement !== null) {
           backlog?.leave(number, false)
+          if (!begun && isServable(read, state.machine)) backlog?.noteMissedTurn(this.now(), timeout)
           return this.endRead(this.secondsSince(began), Exit.fail(explained(state, settlement)), done)
         }
         // The read has waited for its turn, and the lease may have ended.

@@ -9,7 +9,7 @@
  *
  * - A short queue admits every call.
  * - A long wait alone starts no shedding, as in one burst, an outage, or behind a slow disk. The queue must also grow
- *   while answers come, and for longer than a call normally takes.
+ *   while answers come, and for longer than a call normally takes. Or a call must have missed its turn.
  */
 import { BaseLatency } from "./BaseLatency.ts"
 
@@ -83,6 +83,16 @@ export class Backlog {
     if (!wasServed) return
     this.#served++
     if (number > this.#newestServed) this.#newestServed = number
+  }
+
+  /**
+   * A call that needed nothing but its turn has run out of time. That proves an overload even if answers are too rare
+   * to show the queue's growth, as behind a flood of other calls.
+   */
+  noteMissedTurn(now: number, timeoutMs: number): void {
+    if (timeoutMs < maxSampleMs) return
+    this.#missedTimeoutMs = Math.max(timeoutMs, now < this.#shedsUntil ? this.#missedTimeoutMs : 0)
+    this.#shedsUntil = now + sheddingMs
   }
 
   /** True if calls with this timeout are being refused. */

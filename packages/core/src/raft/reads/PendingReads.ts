@@ -44,6 +44,12 @@ export interface PendingRead {
   readonly share?: object | undefined
 }
 
+/** True if the read waits only for its turn. */
+export const isServable = (
+  { minRevision, readIndex }: PendingRead,
+  state: { readonly applied: LogIndex; readonly isReplacing: boolean; readonly revision: Revision }
+): boolean => readIndex !== null && readIndex <= state.applied && minRevision <= state.revision && !state.isReplacing
+
 const findShare = ({ share }: PendingRead): object | undefined => share
 
 export class PendingReads {
@@ -280,10 +286,16 @@ export class PendingReads {
     if (isLeft) moveToBack(this.ready, findShare, share)
   }
 
-  /** A read that went behind a long queue after each of its turns would miss its deadline, and waste its work. */
+  /**
+   * A read that went behind a long queue after each of its turns would miss its deadline, and waste its work. Only
+   * those of one credential move, or two credentials could alternate and starve a third.
+   */
   private putBegunFirst(): Array<PendingRead> {
-    const { begun, ready } = this
-    return [...begun].sort((a, b) => a.deadline - b.deadline).concat(ready.filter((read) => !begun.has(read)))
+    const { begun, ready, unfinished } = this
+    const { share } = unfinished.at(-1)!
+    const all = unfinished.concat(ready)
+    const goesFirst = (read: PendingRead): boolean => read.share === share && begun.has(read)
+    return all.filter(goesFirst).sort((a, b) => a.deadline - b.deadline).concat(all.filter((read) => !goesFirst(read)))
   }
 
   private leave(read: PendingRead): void {

@@ -147,6 +147,18 @@ describe("reads that may be served", () => {
     assert.deepStrictEqual([most, unfinished.size, reads.count], [8, 0, 0])
   })
 
+  // fails-with: begun-reads-starve-a-credential
+  it("of a third credential get a turn between the long reads of two others", () => {
+    const reads = new PendingReads()
+    const [a, b] = [{}, {}]
+    for (let i = 0; i < 10; i++) addHeavy(reads, i % 2 === 0 ? a : b, 100, () => {})
+    for (let i = 0; i < 20; i++) reads.release(true)
+    let isServed = false
+    addHeavy(reads, {}, 1, () => void (isServed = true))
+    for (let i = 0; i < 3; i++) reads.release(true)
+    assert.isTrue(isServed)
+  })
+
   it("wait while a snapshot takes the place of the state; what has failed is told", () => {
     const { reads, told } = reading(2, 1)
     const late = { deadline: 1, minRevision: 9 as Revision, local: true, readIndex: null, settled: false }

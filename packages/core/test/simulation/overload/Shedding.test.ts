@@ -61,6 +61,21 @@ it.each(loads)("an excess is refused without an effect, and the rest keeps its r
   assert.strictEqual(cluster.call(id, kv.list({ limit: 1, count: true })).count, keys)
 })
 
+// fails-with: missed-turns-start-no-shedding
+it("lists are shed although each takes too long for the queue's growth to show", () => {
+  const { cluster, id, kv } = startSlow(240)
+  const tags: Array<string> = []
+  let n = 0
+  const list = Effect.map(Effect.exit(Effect.suspend(() => calls["lists"]!(kv, n++))), (exit) => tags.push(tagOf(exit)))
+  cluster.fork(id, Effect.forever(Effect.delay(Effect.replicateEffect(Effect.forkDetach(list), 5), 100)))
+  cluster.run(15_000)
+  tags.length = 0
+  cluster.run(15_000)
+  const { DeadlineExceeded = [], Overloaded = [], success = [] } = Object.groupBy(tags, (tag) => tag)
+  assert.isBelow(DeadlineExceeded.length, Overloaded.length / 10)
+  assert.isNotEmpty(success)
+})
+
 // fails-with: redis-shares-the-backlogs
 it("calls with backlogs of their own, like those of Redis' journal, are served amid the application's excess", () => {
   const { cluster, id, kv } = startSlow(3)

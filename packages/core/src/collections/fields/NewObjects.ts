@@ -86,7 +86,7 @@ export class NewObjects {
     const readings = older.map((array) => Map.groupBy(listSteps(array), (i) => toCanonical(readField(array, i))))
     const written = Map.groupBy(elements.keys(), (i) => toCanonical(elements[i]))
     const whole = readings.filter((stored) =>
-      stored.size === 1 || stored.entries().every(([text, equal]) => (written.get(text)?.length ?? 0) >= equal.length)
+      stored.size === 1 || [...stored].every(([text, equal]) => (written.get(text)?.length ?? 0) >= equal.length)
     )
     for (const [text, equal] of written) {
       const sources = typeof elements[equal[0]!] === "number" ? readings : whole

@@ -37,7 +37,7 @@ const inTimeMs = 6000
 /** Each request needs a connection. Arrivals beyond this are left out, and do not count as offered. */
 const maxPending = way === "http" ? 4000 : Infinity
 /** A process that is behind its schedule still has to read answers, and to run its node. */
-const maxCallsPerTurn = 500
+const maxCallsPerTurn = way === "embedded" ? 50 : 500
 
 const loadPackage = (): typeof Promises => createRequire(`${project}/`)("distkv/promises")
 const kv = node !== undefined

@@ -13,6 +13,7 @@ import type { Queued } from "./Contenders.ts"
 import { enterWithGrant } from "./Entering.ts"
 import { grantLease } from "./leases/LockLease.ts"
 import { keepRenewing, nextRenewal, renew, renewalTimings, type RenewedLease, trustedUntil } from "./leases/Renewal.ts"
+import { locksPrefix } from "./LockList.ts"
 import {
   type Claim,
   entryGone,
@@ -89,7 +90,8 @@ export const hold = Effect.fnUntraced(function*(
   const deadline = startedAt + timeout
   const ended = yield* Deferred.make<End>()
   const overdue = (limit: () => number) => Effect.andThen(sleepUntil(limit), Effect.fail<End>("overdue"))
-  const entered = yield* enterWithGrant(queues, claim, ttl, deadline, scope)
+  const enter = () => enterWithGrant(queues, claim, ttl, deadline, scope)
+  const entered = yield* claim.prefix.startsWith(locksPrefix) ? queues.shedding.admit(timeout, enter) : enter()
   const lease = entered?.lease ?? (yield* Scope.provide(grantLease(kv, ttl, deadline), scope))
   const loss = Effect.flatMap(Deferred.await(ended), (end) => toLockLost(claim, lease, end))
   const skips = yield* findTimeSkips

@@ -2,14 +2,15 @@
 import { SimCluster } from "@distkv/simulator"
 import { defaultTiming, followersOf, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
+import { LeaderLoad } from "../../src/raft/rules/LeaderLoad.ts"
 
-const start = (seed = 1) => {
+const start = (seed = 1, writes = 1) => {
   const cluster = SimCluster.make({ seed, settings: defaultTiming })
   const leader = leaderOf(cluster)
   for (const id of cluster.ids) cluster.call(id, set("k", "v"))
   const random = cluster.world.random.fork("pauses")
   const outcomes: Array<string> = []
-  /** Each node gets a write whenever it runs. The longest pause is reached after ten seconds. */
+  /** Each node gets its writes whenever it runs. The longest pause is reached after ten seconds. */
   const starve = (ids: ReadonlyArray<string>, longestMs: number, forMs: number): void => {
     const began = cluster.now
     const runsAt = new Map(ids.map((id) => [id, began]))
@@ -17,7 +18,7 @@ const start = (seed = 1) => {
       const [id, at] = [...runsAt].reduce((a, b) => a[1] <= b[1] ? a : b)
       cluster.run(Math.max(0, at - cluster.now))
       cluster.resume(id)
-      cluster.fork(id, set("k", "v")).addObserver((exit) => outcomes.push(tagOf(exit)))
+      for (let i = 0; i < writes; i++) cluster.fork(id, set("k", "v")).addObserver((exit) => outcomes.push(tagOf(exit)))
       cluster.run(5)
       cluster.pause(id)
       runsAt.set(id, cluster.now + random.between(90, 90 + longestMs * Math.min(1, (cluster.now - began) / 10_000)))
@@ -53,6 +54,25 @@ describe("nodes that are short of CPU time", () => {
     const { cluster, leader, starve } = start()
     starve([leader], 800, 30_000)
     assert.notStrictEqual(cluster.leader(), leader)
+  })
+
+  // fails-with: hands-over-its-overload
+  it("keep it if a flood of calls may be the cause", () => {
+    const { cluster, leader, starve } = start(1, 100)
+    const { elections } = cluster.view
+    starve([leader], 700, 20_000)
+    assert.strictEqual(cluster.view.elections, elections)
+  })
+
+  // fails-with: overload-excuses-for-ever
+  it("have that excuse for two minutes of each flood", () => {
+    const load = new LeaderLoad(1000, 0)
+    const countExcusedSeconds = (from: number): number =>
+      Array.from({ length: 200 }, (_, second) => {
+        load.beat(1000 * (from + second), true, 500, 0)
+        return load.explainsDelays
+      }).filter(Boolean).length
+    assert.deepStrictEqual([0, 200, 420].map(countExcusedSeconds), [120, 0, 120])
   })
 
   it("still replace a leader that has crashed", () => {

@@ -82,7 +82,7 @@ export class Inbox {
     if (this.#current === null) {
       this.#current = new FrameReader(message)
       this.#waitedMs = 0
-      return ticket.account.slices.run(this.#work)
+      return ticket.account.slices.runSoon(this.#work)
     }
     const full = ticket.take("bodyBytes", message.length + messageWeight, true)
     if (full !== null) return this.#owner.reject(full)
@@ -109,7 +109,7 @@ export class Inbox {
       return this.#owner.reject(new InvalidRequest({ message: `invalid frames: ${thrown.message}` }))
     }
     // Within this call, `run` would go on at once.
-    if (this.#current !== null) queueMicrotask(() => slices.run(this.#work))
+    if (this.#current !== null) queueMicrotask(() => slices.runSoon(this.#work))
   }
 
   #step(): void {

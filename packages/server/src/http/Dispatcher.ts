@@ -76,8 +76,10 @@ export class Dispatcher {
     const step = () =>
       request.socket.destroyed ? exchange.abort() : exchange.guard(() => this.#check(exchange, arrival))
     const { slices } = exchange.ticket.account
+    // A pipelined request stays behind the earlier ones of its connection.
+    const isUrgent = (route.hasReserve || resource?.isProbe === true) && response.socket !== null
     // A chunked body cannot wait: Node would keep each chunk, even of one byte, as an object.
-    if (request.headers["transfer-encoding"] === undefined) slices.run(step)
+    if (request.headers["transfer-encoding"] === undefined) slices[isUrgent ? "runSoon" : "run"](step)
     else if (slices.isOverdrawn) exchange.refuse(exchange.ticket.account.refusal(route.calls))
     else slices.runNow(step)
   }

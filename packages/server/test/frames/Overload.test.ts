@@ -26,7 +26,7 @@ it.live("a call that has used up its timeout behind others is refused, unless it
     const { kv } = yield* connect()
     const { slices } = (gate.identify({}, undefined) as Caller).account
     const held: Array<() => void> = []
-    const run = vi.spyOn(slices, "run").mockImplementation((work) => void held.push(work))
+    const run = vi.spyOn(slices, "runSoon").mockImplementation((work) => void held.push(work))
     yield* Effect.addFinalizer(() => Effect.sync(() => vi.restoreAllMocks()))
     yield* Effect.forkChild(kv.set("ahead", "v", patient))
     yield* until(() => held.length > 0)

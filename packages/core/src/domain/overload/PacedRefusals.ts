@@ -8,6 +8,9 @@ const maxPeriodMs = 1000
 /** Each delayed refusal lengthens the next period by this much, which is several times the cost of a retry. */
 const msPerRefusal = 0.25
 
+/** The milliseconds for which so many refusals wait. */
+export const delayRefusals = (count: number): number => Math.min(maxPeriodMs, minPeriodMs + msPerRefusal * count)
+
 export class PacedRefusals {
   readonly #after: (ms: number, action: () => void) => void
   /** The refusals of this period. */
@@ -31,7 +34,7 @@ export class PacedRefusals {
     const delayed = this.#delayed
     this.#delayed = []
     this.#count = 0
-    this.#periodMs = Math.min(maxPeriodMs, minPeriodMs + msPerRefusal * delayed.length)
+    this.#periodMs = delayRefusals(delayed.length)
     for (const refuse of delayed) refuse()
   }
 }

@@ -10,6 +10,7 @@ import type { LogIndex } from "../../domain/Position.ts"
 import type { Replication } from "../log/Replication.ts"
 import type { LeadershipTransfer } from "../membership/LeadershipTransfer.ts"
 import type { PromotionCheck } from "../membership/PromotionCheck.ts"
+import { LeaderLoad } from "../rules/LeaderLoad.ts"
 import { Pauses } from "../rules/Pauses.ts"
 import type { Progress } from "../rules/Progress.ts"
 import { isQuorum } from "../rules/Quorum.ts"
@@ -30,6 +31,7 @@ export class LeaderHealth {
   private readonly transfer: LeadershipTransfer
   private readonly promotion: PromotionCheck
   private readonly pauses: Pauses
+  private readonly load: LeaderLoad
   private readonly since: number
   private lastBeatAt: number
   /** The time before which leadership is not offered again. */
@@ -54,6 +56,7 @@ export class LeaderHealth {
     this.since = node.now
     this.lastBeatAt = node.now
     this.lookedAt = node.now
+    this.load = new LeaderLoad(node.parts.electionTimeout, node.log.last)
     this.pauses = new Pauses(node.parts.electionTimeout, node.parts.heartbeat, node.now)
   }
 
@@ -65,6 +68,7 @@ export class LeaderHealth {
     if (node.now - this.lastBeatAt > electionTimeout / 2) this.graceUntil = node.now + electionTimeout / 2
     if (this.pauses.beat(this.lastBeatAt + skippedMs, node.now)) node.counters.pauses++
     this.lastBeatAt = node.now
+    this.load.beat(node.now, node.parts.cpu.isStarved, node.writes.count + node.reads.count, node.log.last)
     if (node.now - this.lookedAt >= electionTimeout / 2) this.look()
     if (this.hasLostQuorum()) this.resignation = "most voters have not answered for an election timeout"
     else if (this.diskIsStuck()) this.resignation = "a log write has been stuck for one and a half election timeouts"
@@ -121,12 +125,15 @@ export class LeaderHealth {
     }
     // Sending is a load of its own, which a successor would have too, from the first byte on.
     if (this.sendsSnapshot) return null
-    if (pauses.areMany(node.now)) return { text: "its process keeps stalling", isBetterOff: this.hasCpuTime }
+    if (pauses.areMany(node.now) && !this.load.explainsDelays) {
+      return { text: "its process keeps stalling", isBetterOff: this.hasCpuTime }
+    }
     if (this.isSlowedByOwnDisk && isQuorum(node.membership, this.hasFastDisk)) {
       return { text: "its disk is slower than those of the other voters", isBetterOff: this.hasFastDisk }
     }
     // The followers write the same pages, a moment earlier or later.
     if (node.diskSpeed.isWritingBulk) return null
+    if (this.load.explainsDelays) return null
     if (!this.isLate && !this.isLogStuckFor(electionTimeout / 2)) return null
     // Such a node has kept up for a while, and already holds entries that this disk lacks.
     const isBetterOff = (id: NodeId) =>

@@ -61,6 +61,34 @@ it.each(loads)("an excess is refused without an effect, and the rest keeps its r
   assert.strictEqual(cluster.call(id, kv.list({ limit: 1, count: true })).count, keys)
 })
 
+// fails-with: excess-locks-reach-the-store
+it("an excess of locks is refused before their txns are made, and a held lock stays", () => {
+  const { cluster, id, kv } = startSlow()
+  const held = cluster.fork(id, kv.withLock("held", { ttl: "10s" })(Effect.never))
+  const began = cluster.now
+  const ends: Array<string> = []
+  let started = 0
+  const take = (n: number) =>
+    Effect.match(kv.withLock(`order-${n}`, { wait: "2s" })(Effect.void), {
+      onSuccess: () => ends.push("success"),
+      onFailure: ({ message }) => ends.push(message.split(";")[0]!)
+    })
+  const offer = Effect.gen(function*() {
+    for (; cluster.now < began + 16_000; yield* Effect.sleep(1)) {
+      while (started < (cluster.now - began) / 6) yield* Effect.forkDetach(take(started++))
+    }
+  })
+  cluster.fork(id, offer)
+  cluster.run(12_000)
+  ends.length = 0
+  cluster.run(8000)
+  assert.sameMembers([...new Set(ends)], ["success", "this process asks for locks faster than they are served"])
+  assert.isUndefined(held.pollUnsafe())
+  ends.length = 0
+  cluster.call(id, Effect.all(Arr.makeBy(30, take), { concurrency: "unbounded" }))
+  assert.deepStrictEqual(ends, Arr.replicate("success", 30))
+})
+
 // fails-with: missed-turns-start-no-shedding
 it("lists are shed although each takes too long for the queue's growth to show", () => {
   const { cluster, id, kv } = startSlow(240)

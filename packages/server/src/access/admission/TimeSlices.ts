@@ -7,7 +7,9 @@ const sliceMs = 10
 
 export class TimeSlices {
   #spentMs = 0
-  #waiting: Array<() => void> = []
+  readonly #waiting: Array<() => void> = []
+  readonly #urgent: Array<() => void> = []
+  readonly #queues = [this.#waiting, this.#urgent]
   #isRunning = false
   #isScheduled = false
 
@@ -27,6 +29,12 @@ export class TimeSlices {
     if (this.#isRunning) work()
     else if (this.#isScheduled) this.#waiting.push(work)
     else this.runNow(work)
+  }
+
+  /** Like `run`, for work that may renew a lease. It has a queue of its own, which takes turns with the other. */
+  runSoon(work: () => void): void {
+    if (this.#isScheduled && !this.#isRunning) this.#urgent.push(work)
+    else this.run(work)
   }
 
   /** Counts work that was done elsewhere. */
@@ -52,8 +60,10 @@ export class TimeSlices {
   readonly #nextSlice = (): void => {
     this.#spentMs = 0
     this.#isScheduled = false
-    let next = 0
-    while (next < this.#waiting.length && !this.#isScheduled) this.runNow(this.#waiting[next++]!)
-    this.#waiting.splice(0, next)
+    for (const queue of this.#queues.reverse()) {
+      let next = 0
+      while (next < queue.length && !this.#isScheduled) this.runNow(queue[next++]!)
+      queue.splice(0, next)
+    }
   }
 }

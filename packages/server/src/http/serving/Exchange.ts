@@ -158,11 +158,12 @@ export class Exchange implements Letter {
       if (refusal === undefined) call(body)
       else this.fail(refusal)
     }
+    const isUrgent = route.hasReserve && this.response.socket !== null
     this.#abandonBody = readBody(
       request,
       limit,
       ticket,
-      (body) => ticket.account.slices.run(() => this.guard(() => decode(body))),
+      (body) => ticket.account.slices[isUrgent ? "runSoon" : "run"](() => this.guard(() => decode(body))),
       (failure) => this.fail(failure)
     )
   }

@@ -1,0 +1,56 @@
+/**
+ * Refuses the locks that one store handle asks for faster than they are served. The store would refuse them too, but
+ * preparing a lock's txn and repeating it costs almost as much as a lock that succeeds.
+ */
+import { Effect, Exit } from "effect"
+import { Overloaded, type ServiceError } from "../../DistKvError.ts"
+import { monotonicMs } from "../../domain/Milliseconds.ts"
+import { Backlog, shedRetryMs } from "../../domain/overload/Backlog.ts"
+import { delayRefusals } from "../../domain/overload/PacedRefusals.ts"
+
+/** It is below that of clients and nodes, so that the excess ends here. */
+const waitShare = 1 / 10
+/** The store advises such a pause only if it stays behind. After a shorter one, as in a burst, a retry succeeds. */
+const lastingMs = 1500
+
+/** A flood gets thousands of these, so there is only one. */
+const tooMany = Effect.fail(
+  new Overloaded({
+    message: "this process asks for locks faster than they are served; try again later, or take fewer",
+    retryAfterMs: shedRetryMs
+  })
+)
+
+export class LockShedding {
+  #now = 0
+  #timeoutMs = 0
+  #refusing = 0
+  readonly #backlog = new Backlog(waitShare, () => this.#now)
+
+  /** Lets a contender enter its queue. Its wait for the lock is no part of that. */
+  admit<A, E>(timeoutMs: number, enter: () => Effect.Effect<A, E>): Effect.Effect<A, E | Overloaded> {
+    return Effect.clockWith((clock) =>
+      Effect.acquireUseRelease(
+        Effect.sync(() => {
+          const number = this.#backlog.enter(this.#now = monotonicMs(clock), this.#timeoutMs = timeoutMs)
+          if (number === 0) this.#refusing++
+          return number
+        }),
+        (number): Effect.Effect<A, E | Overloaded> =>
+          number > 0 ? enter() : Effect.delay(tooMany, Math.min(timeoutMs, delayRefusals(this.#refusing))),
+        (number, exit) => {
+          this.#now = monotonicMs(clock)
+          if (number === 0) this.#refusing--
+          else this.#backlog.leave(number, Exit.isSuccess(exit))
+          return Effect.void
+        }
+      )
+    )
+  }
+
+  /** An attempt to enter has failed. */
+  noteFailure(error: ServiceError): void {
+    if (error._tag !== "Overloaded" || error.retryAfterMs < lastingMs) return
+    this.#backlog.noteMissedTurn(this.#now, this.#timeoutMs)
+  }
+}

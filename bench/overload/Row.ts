@@ -112,6 +112,8 @@ const playLoad = async (play: Play, load: Load): Promise<void> => {
   const { deployment, fail, plan, result, say } = play
   await observe(play, load, measure(play, load, plan.warmUpMs))
   deployment.limitCpu(plan.millicores)
+  // The warm-up leaves code to compile and a checkpoint to write, which would lower the capacity under the quota.
+  await observe(play, load, measure(play, load, plan.warmUpMs))
   const capacity: Speed = await observe(play, load, measure(play, load, Math.min(5000, plan.stageMs)))
   say(
     `capacity ${whole(capacity.perSecond)}/s at ${whole(capacity.meanMs)} ms; errors: ${formatErrors(capacity.errors)}`

@@ -1,12 +1,13 @@
 /** `lock`, `tryLock` and `withLock`. */
-import { Effect, Option, Scope } from "effect"
+import { Effect, Exit, type Latch, Option, Scope } from "effect"
 import type { LockOptions, Recipes } from "../DistKvRecipes.ts"
 import { checkOptions, checkTerms } from "./Arguments.ts"
 import { admitBody, runBody } from "./Body.ts"
 import { readPermits } from "./Contenders.ts"
 import { hold, inOwnScope } from "./Hold.ts"
-import { claimLock, type Queues } from "./Queues.ts"
-import { now } from "./Store.ts"
+import { claimLock, lockTimeout, type Queues } from "./Queues.ts"
+import { now, sleepUntil } from "./Store.ts"
+import { findWaitLeft } from "./waiting/WaitJitter.ts"
 
 const tryNames = ["ttl", "permits", "timeout"]
 const lockNames = [...tryNames, "wait"]
@@ -19,12 +20,34 @@ const checkRequest = Effect.fnUntraced(
   }
 )
 
+const holdInTurn: typeof hold = (queues, claim, terms, scope) => {
+  const { localWaiters } = queues
+  const holdAfter = (ready: Latch.Latch) =>
+    Effect.gen(function*() {
+      const startedAt = yield* now
+      const expired = Effect.flatMap(sleepUntil(() => startedAt + terms.wait), () => lockTimeout(claim))
+      // The yield keeps the stack flat when one waiter after another fails at once.
+      yield* Effect.andThen(Effect.raceFirst(ready.await, expired), Effect.yieldNow)
+      return yield* hold(queues, claim, { ...terms, wait: findWaitLeft((yield* now) - startedAt, terms) }, scope)
+    })
+  return Effect.acquireUseRelease(
+    Effect.sync(() => localWaiters.join(claim.prefix, claim.permits)),
+    ({ ready }) => ready === null ? hold(queues, claim, terms, scope) : holdAfter(ready),
+    (place, exit) => {
+      const isTimeout = Option.getOrNull(Exit.findErrorOption(exit))?._tag === "LockTimeout"
+      localWaiters.leave(claim.prefix, place, Exit.isSuccess(exit) ? "granted" : isTimeout ? "timeout" : "other")
+      return Effect.void
+    }
+  )
+}
+
 export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "withLock"> => {
   return {
     lock: (name, options) =>
       Effect.flatMap(
         checkRequest(name, options, lockNames),
-        ({ claim, terms }) => inOwnScope((scope) => Effect.map(hold(queues, claim, terms, scope), ({ lock }) => lock))
+        ({ claim, terms }) =>
+          inOwnScope((scope) => Effect.map(holdInTurn(queues, claim, terms, scope), ({ lock }) => lock))
       ),
     withLock: (name, options) => (body) =>
       Effect.flatMap(
@@ -34,7 +57,7 @@ export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "w
             Scope.make(),
             (scope) =>
               Effect.flatMap(
-                hold(queues, claim, terms, scope),
+                holdInTurn(queues, claim, terms, scope),
                 ({ lock, protect }) => protect(runBody("withLock", body, lock))
               ),
             Scope.close

@@ -10,6 +10,7 @@ import { findPosition, holderCount, keyFor, permitsText, type Queued, toContende
 import { type QueueView, whenRemoved } from "./Follow.ts"
 import { describeHolder, holderSuffix } from "./Holder.ts"
 import { now, pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
+import { LocalWaiters } from "./waiting/LocalWaiters.ts"
 import { LockShedding } from "./waiting/LockShedding.ts"
 import { QueueWatches } from "./waiting/QueueWatches.ts"
 import { drawJitterMs } from "./waiting/WaitJitter.ts"
@@ -59,10 +60,14 @@ const leastReadMs = 5000
 export const lockLost = ({ title }: QueueName, reason: string): LockLost =>
   new LockLost({ message: `${title} was lost: ${reason}` })
 
+export const lockTimeout = ({ title }: QueueName): LockTimeout =>
+  new LockTimeout({ message: `${title} did not become free within the wait limit` })
+
 export const entryGone = (name: QueueName): LockLost => lockLost(name, "its lease has ended, or its entry was deleted")
 
 export class Queues {
   readonly kv: Store
+  readonly localWaiters: LocalWaiters = new LocalWaiters()
   readonly shedding: LockShedding = new LockShedding()
   private readonly watches: QueueWatches
   /** The number of waiters in this process, by prefix. */
@@ -149,7 +154,7 @@ export class Queues {
     const expired = now.pipe(
       Effect.flatMap((at) => isBehindWaiters ? drawJitterMs(at - startedAt, terms) : Effect.succeed(0)),
       Effect.flatMap((jitterMs) => sleepUntil(() => startedAt + terms.wait + jitterMs)),
-      Effect.flatMap(() => new LockTimeout({ message: `${claim.title} did not become free within the wait limit` }))
+      Effect.flatMap(() => lockTimeout(claim))
     )
     return Effect.raceFirst(expired, waiting)
   }

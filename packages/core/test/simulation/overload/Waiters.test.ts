@@ -1,7 +1,7 @@
 /** What a waiter in a long queue costs, and how long it waits. */
 import { DistKv } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
-import { Clock, Effect, Random } from "effect"
+import { Clock, Effect, Fiber, Random } from "effect"
 import { locksOver } from "../../../src/recipes/Locks.ts"
 import { Queues } from "../../../src/recipes/Queues.ts"
 import { drawJitterMs } from "../../../src/recipes/waiting/WaitJitter.ts"
@@ -23,6 +23,35 @@ it("a semaphore's queue is not read for a waiter that is behind enough others of
   cluster.run(500)
   assert.strictEqual(Array.from({ length: 14 }, enter).join(""), "00001111110000")
   cluster.until("all turns", () => holders === 14)
+})
+
+// fails-with: doomed-waiters-all-enter
+it("after many have given up, waiters queue in their process, in order and for their whole wait", () => {
+  const { cluster, nodes: [id] } = new Load(1, 1)
+  const kv = cluster.call(id!, DistKv.use(Effect.succeed))
+  const countEntries = (): number => cluster.call(id!, kv.list({ prefix: "lock/shop/" })).entries.length
+  const order: Array<number> = []
+  const queue = (n: number, wait?: number) => {
+    const fiber = cluster.fork(id!, kv.withLock("shop", { wait })(Effect.sync(() => order.push(n))))
+    cluster.run(20)
+    return fiber
+  }
+  const holder = cluster.fork(id!, kv.withLock("shop")(Effect.never))
+  cluster.run(500)
+  queue(0)
+  for (let i = 0; i < 32; i++) queue(-1, 100)
+  cluster.run(500)
+  const waiters = [1, 2, 3, 4, 5, 6].map((n) => queue(n, n % 2 === 0 ? 60_000 : undefined))
+  assert.strictEqual(countEntries(), 3)
+  const began = cluster.now
+  assert.strictEqual(
+    cluster.call(id!, Effect.flip(kv.withLock("shop", { wait: 300 })(Effect.void)))._tag,
+    "LockTimeout"
+  )
+  assert.isAtLeast(cluster.now - began, 300)
+  cluster.call(id!, Fiber.interruptAll([waiters[3]!, holder]))
+  cluster.run(1000)
+  assert.deepStrictEqual([order, countEntries()], [[0, 1, 2, 3, 5, 6], 0])
 })
 
 it.effect.each([

@@ -272,7 +272,8 @@ const bind = (
         ))
       server.once("error", onError)
       // Workers of `node:cluster` would share a port that is not exclusive.
-      server.listen({ host: address, port, backlog: 1024, exclusive: true }, () => {
+      // The kernel lowers the backlog to its own limit. A connection beyond it is reset, or retried for minutes.
+      server.listen({ host: address, port, backlog: 65_535, exclusive: true }, () => {
         server.off("error", onError)
         // Accepting can fail later, for example without free descriptors. This loses only the connection.
         server.on("error", onLater)

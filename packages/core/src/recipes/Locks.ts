@@ -26,17 +26,18 @@ const holdInTurn: typeof hold = (queues, claim, terms, scope) => {
     Effect.gen(function*() {
       const startedAt = yield* now
       const expired = Effect.flatMap(sleepUntil(() => startedAt + terms.wait), () => lockTimeout(claim))
+      yield* Effect.raceFirst(ready.await, expired)
+      const wait = findWaitLeft((yield* now) - startedAt, terms)
       // The yield keeps the stack flat when one waiter after another fails at once.
-      yield* Effect.andThen(Effect.raceFirst(ready.await, expired), Effect.yieldNow)
-      return yield* hold(queues, claim, { ...terms, wait: findWaitLeft((yield* now) - startedAt, terms) }, scope)
+      return yield* Effect.onError(hold(queues, claim, { ...terms, wait }, scope), () => Effect.yieldNow)
     })
   return Effect.acquireUseRelease(
-    Effect.sync(() => localWaiters.join(claim.prefix, claim.permits)),
+    Effect.map(now, (at) => localWaiters.join(claim.prefix, claim.permits, at)),
     ({ ready }) => ready === null ? hold(queues, claim, terms, scope) : holdAfter(ready),
     (place, exit) => {
       const isTimeout = Option.getOrNull(Exit.findErrorOption(exit))?._tag === "LockTimeout"
-      localWaiters.leave(claim.prefix, place, Exit.isSuccess(exit) ? "granted" : isTimeout ? "timeout" : "other")
-      return Effect.void
+      const end = Exit.isSuccess(exit) ? "granted" : isTimeout ? "timeout" : "other"
+      return Effect.map(now, (at) => localWaiters.leave(claim.prefix, place, end, at))
     }
   )
 }

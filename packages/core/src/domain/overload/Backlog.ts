@@ -36,6 +36,7 @@ export const shedRetryMs = 2000
 export class Backlog {
   readonly #waitShare: number
   readonly #latency: BaseLatency
+  readonly #clock: () => number
   #open = 0
   /** Calls are numbered in the order of their admission. */
   #admitted = 0
@@ -44,6 +45,9 @@ export class Backlog {
   #sampledAt = -Infinity
   #admittedBefore = 0
   #served = 0
+  /** Its time without a queue, while shedding. If that counted, the refusals would keep the rate low for ever. */
+  #idleMs = 0
+  #emptiedAt = Infinity
   /** The number of samples in a row in which the queue has grown, and the end of the first one. */
   #grown = 0
   #growsSince = 0
@@ -59,6 +63,7 @@ export class Backlog {
   /** While shedding, a call is admitted if it should wait for less than `waitShare` of its timeout. */
   constructor(waitShare: number, clock: () => number) {
     this.#waitShare = waitShare
+    this.#clock = clock
     this.#latency = new BaseLatency(clock)
   }
 
@@ -69,6 +74,8 @@ export class Backlog {
 
   /** Returns the number to pass to `leave`, or 0 if the call must be refused. */
   enter(now: number, timeoutMs: number): number {
+    if (now > this.#emptiedAt) this.#idleMs += now - this.#emptiedAt
+    this.#emptiedAt = Infinity
     if (now - this.#sampledAt >= sampleMs && this.#served > 0) this.#endSample(now)
     if ((this.#grown >= growingSamples || now < this.#shedsUntil) && this.#refuses(now, timeoutMs)) return 0
     if (this.#admitted === this.#admittedBefore && this.#latency.timedCall === 0) this.#timeNext(now)
@@ -78,7 +85,7 @@ export class Backlog {
 
   /** A call has ended. It `wasServed` unless it has timed out, or was refused or cancelled. */
   leave(number: number, wasServed: boolean): void {
-    if (--this.#open === 0) this.#grown = 0
+    if (--this.#open === 0) this.#noteEmpty()
     if (number === this.#latency.timedCall) this.#latency.stop(wasServed)
     if (!wasServed) return
     this.#served++
@@ -91,8 +98,14 @@ export class Backlog {
    */
   noteMissedTurn(now: number, timeoutMs: number): void {
     if (timeoutMs < maxSampleMs) return
-    this.#missedTimeoutMs = Math.max(timeoutMs, now < this.#shedsUntil ? this.#missedTimeoutMs : 0)
-    this.#shedsUntil = now + sheddingMs
+    if (now >= this.#shedsUntil) {
+      this.#missedTimeoutMs = 0
+      // The present sample may include a long time without calls.
+      this.#beginSample(now)
+      if (this.#open === 0) this.#emptiedAt = now
+    }
+    this.#missedTimeoutMs = Math.max(timeoutMs, this.#missedTimeoutMs)
+    this.#prolong(now)
   }
 
   /** True if calls with this timeout are being refused. */
@@ -108,6 +121,11 @@ export class Backlog {
   /** A call that was overtaken waits for something else, such as a revision, and holds up nobody. */
   get #expectedWaitMs(): number {
     return Math.min(this.#open, this.#admitted - this.#newestServed) / this.#rate
+  }
+
+  #noteEmpty(): void {
+    this.#grown = 0
+    if (this.#sampledAt < this.#shedsUntil) this.#emptiedAt = this.#clock()
   }
 
   #timeNext(now: number): void {
@@ -128,12 +146,16 @@ export class Backlog {
     if (this.#expectedWaitMs > lateShare * timeoutMs) this.#missedTimeoutMs = Math.max(this.#missedTimeoutMs, timeoutMs)
     // Behind a slow link, a shorter queue lowers the rate. Going by the present rate would shorten it ever further.
     else if (!this.isShedding(now, timeoutMs) || this.#open < this.#bestRate * waitMs) return false
-    this.#shedsUntil = now + sheddingMs
+    this.#prolong(now)
     return true
   }
 
+  #prolong(now: number): void {
+    this.#shedsUntil = now + sheddingMs
+  }
+
   #endSample(now: number): void {
-    const ms = now - this.#sampledAt
+    const ms = Math.max(1, now - this.#sampledAt - this.#idleMs)
     const isShedding = now < this.#shedsUntil
     const hasGrown = this.#admitted - this.#admittedBefore > growthFactor * this.#served
     this.#grown = !hasGrown ? 0 : ms > maxSampleMs ? 1 : this.#grown + 1
@@ -146,8 +168,12 @@ export class Backlog {
       this.#rate = Math.max(average, this.#served / ms)
       this.#bestRate = Math.max(average, isShedding ? this.#bestRate : 0)
     } else this.#recentServed = this.#recentMs = 0
+    this.#beginSample(now)
+  }
+
+  #beginSample(now: number): void {
     this.#sampledAt = now
     this.#admittedBefore = this.#admitted
-    this.#served = 0
+    this.#served = this.#idleMs = 0
   }
 }

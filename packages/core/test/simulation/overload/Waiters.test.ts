@@ -4,6 +4,7 @@ import { assert, it } from "@effect/vitest"
 import { Clock, Effect, Fiber, Random } from "effect"
 import { locksOver } from "../../../src/recipes/Locks.ts"
 import { Queues } from "../../../src/recipes/Queues.ts"
+import { LocalWaiters } from "../../../src/recipes/waiting/LocalWaiters.ts"
 import { drawJitterMs } from "../../../src/recipes/waiting/WaitJitter.ts"
 import { TimeSkips } from "../../../src/TimeSkips.ts"
 import { Load } from "./Load.ts"
@@ -27,7 +28,7 @@ it("a semaphore's queue is not read for a waiter that is behind enough others of
 
 // fails-with: doomed-waiters-all-enter
 it("after many have given up, waiters queue in their process, in order and for their whole wait", () => {
-  const { cluster, nodes: [id] } = new Load(1, 1)
+  const { cluster, nodes: [id] } = new Load(20, 1)
   const kv = cluster.call(id!, DistKv.use(Effect.succeed))
   const countEntries = (): number => cluster.call(id!, kv.list({ prefix: "lock/shop/" })).entries.length
   const order: Array<number> = []
@@ -50,8 +51,28 @@ it("after many have given up, waiters queue in their process, in order and for t
   )
   assert.isAtLeast(cluster.now - began, 300)
   cluster.call(id!, Fiber.interruptAll([waiters[3]!, holder]))
-  cluster.run(1000)
+  cluster.run(2000)
   assert.deepStrictEqual([order, countEntries()], [[0, 1, 2, 3, 5, 6], 0])
+})
+
+// fails-with: fast-nodes-hold-waiters-back
+it.each([
+  ["writes stay slow", 50, 50, 0, 14],
+  ["writes are fast", 5, 5, 0, 0],
+  ["writes become fast", 50, 5, 0, 6],
+  ["timeouts become rare", 50, 50, 11_000, 0]
+])("the number of waiters that are held back if %s", (...[_, beforeMs, afterMs, now, stillHeld]) => {
+  const waiters = new LocalWaiters()
+  const join = () => waiters.join("p", 1, 0)
+  const places = [join()]
+  waiters.noteEntry("p", beforeMs)
+  for (let i = 0; i < 32; i++) waiters.leave("p", join(), "timeout", 0)
+  places.push(...Array.from({ length: 23 }, join))
+  for (const place of places.slice(0, 8)) {
+    waiters.noteEntry("p", afterMs)
+    waiters.leave("p", place, "granted", now)
+  }
+  assert.strictEqual(places[0]!.line.held.size, stillHeld)
 })
 
 it.effect.each([

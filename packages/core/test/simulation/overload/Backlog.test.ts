@@ -1,0 +1,18 @@
+import { assert, it } from "@effect/vitest"
+import { Backlog } from "../../../src/domain/overload/Backlog.ts"
+
+// fails-with: idle-time-lowers-the-rate
+it.each([[1 / 10, 5000], [1 / 3, 2000]])("small bursts do not keep shedding alive (%f of %i ms)", (share, timeout) => {
+  let now = 0
+  const backlog = new Backlog(share, () => now)
+  const admitted = Array.from({ length: 8 }, (_, second) => {
+    now = 1000 * second
+    const numbers = Array.from({ length: 50 }, () => backlog.enter(now, timeout)).filter((number) => number > 0)
+    now += 10
+    for (const number of numbers) backlog.leave(number, true)
+    if (second === 0) backlog.noteMissedTurn(now, timeout)
+    return numbers.length
+  })
+  assert.isBelow(admitted[1]!, 50)
+  assert.deepStrictEqual(admitted.slice(5), [50, 50, 50])
+})

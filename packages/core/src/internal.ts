@@ -81,7 +81,7 @@ export {
 } from "./domain/Snapshot.ts"
 export { isTokenName, type Token, TokenName, tokenNameRule } from "./domain/Token.ts"
 export { maxTxnEntries } from "./domain/Txn.ts"
-export { expectCloseByService } from "./ExpectClose.ts"
+export { addExpectClose } from "./ExpectClose.ts"
 export { withCacheMark } from "./formats/CacheMark.ts"
 export { getEnd, hasEnd, noEnd, putEnd } from "./formats/EntryEnd.ts"
 export { splitReadyKey } from "./formats/JobKeys.ts"

@@ -2,7 +2,7 @@
 import { Platform, type ReplicaWorld, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { DistKv } from "../../src/DistKv.ts"
-import { findNodeCalls } from "../../src/service/backend/NodeCalls.ts"
+import { expectCloseOf } from "../../src/ExpectClose.ts"
 import { followerOf, sparesOf, waitingOf, wholeCluster } from "./worlds.ts"
 
 const withKey = (count: number, expect = 3): readonly [ReplicaWorld, Platform] => {
@@ -32,7 +32,7 @@ describe("a voter that expects to close", () => {
     const replicas = wholeCluster(2, { expect: 2, settings: { ephemeral: true }, checksRaft: false })
     const { id } = replicas.leader!
     replicas.view.going.add(id)
-    replicas.node(id).fork(DistKv.use((kv) => findNodeCalls(kv)!.expectClose!))
+    replicas.node(id).fork(DistKv.use((kv) => expectCloseOf({ ...kv })))
     replicas.run(50 * T)
     assert.notInclude(replicas.voters, id)
     replicas.call(id, (kv) => kv.set("k", "v"))

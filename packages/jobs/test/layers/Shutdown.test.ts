@@ -1,6 +1,6 @@
 /** Workers and schedules drain together (I196). The node follows the test's clock, so all times are exact. */
 import { DistKv, DistKvLayer } from "@distkv/core"
-import { expectCloseByService } from "@distkv/core/internal"
+import { addExpectClose } from "@distkv/core/internal"
 import { assert, it } from "@effect/vitest"
 import { Clock, Effect, Exit, Fiber, Layer, Schema, type Scope } from "effect"
 import { TestClock, TestConsole } from "effect/testing"
@@ -157,8 +157,9 @@ for (const connected of [true, false]) {
         kv.status,
         (own) => ({ ...own, members: [{ ...own.members[0]!, standing: "joining" as const, connected }] })
       )
+      addExpectClose(kv, Effect.asVoid(app.note("vote")))
+      // The workers know only a wrapper of the node's service.
       const replica = { ...kv, status }
-      expectCloseByService.set(replica, Effect.asVoid(app.note("vote")))
       const events = yield* app.stop(withGracefulShutdown(inScope([app.work("a", 12), app.work("b", 12)]))).pipe(
         Effect.provideService(DistKv, replica)
       )

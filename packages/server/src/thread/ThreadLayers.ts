@@ -1,7 +1,7 @@
 /** The services of a node that runs in its own thread. This module is loaded only if `thread` is set. */
 import { FrameLink, serviceOverLink } from "@distkv/client/internal"
 import { DistKv, InvalidRequest, type StartError } from "@distkv/core"
-import { expectCloseByService } from "@distkv/core/internal"
+import { addExpectClose } from "@distkv/core/internal"
 import { Context, Deferred, Effect, Function, Layer } from "effect"
 import type { NodeServices } from "../assembly/NodeAssembly.ts"
 import type { Services } from "../assembly/ServerAssembly.ts"
@@ -26,7 +26,7 @@ const start = Effect.fnUntraced(function*(plan: NodePlan) {
   const link = new FrameLink("the node's thread", thread.channel, unheard, { isSilenceFatal: false })
   const kv = yield* serviceOverLink(link, Deferred.await(thread.stopped))
   yield* addStoreHandle(plan.options.dataDir, kv)
-  expectCloseByService.set(kv, tell(thread, "expectClose"))
+  addExpectClose(kv, tell(thread, "expectClose"))
   const transport = { reload: tell(thread, "reloadKeys"), stats: askForStats(thread.stats, () => thread.isRunning) }
   const services = Context.make(DistKv, kv).pipe(
     Context.add(transportKey, transport),

@@ -1,7 +1,7 @@
 /** One service for the nodes that run in a directory one after another. */
 import { Effect, Stream } from "effect"
 import type { DistKv } from "../../DistKv.ts"
-import { expectCloseByService, expectCloseOf } from "../../ExpectClose.ts"
+import { addExpectClose, expectCloseOf } from "../../ExpectClose.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
 import { withCapturedArguments, withoutCapturing } from "../../requests/CapturedCalls.ts"
 import { followed } from "./NodeCalls.ts"
@@ -44,6 +44,6 @@ export const follow = (current: () => Service, stopped: Service["stopped"], repl
   const calls = forward(() => withoutCapturing(current()))
   const service = withCapturedArguments(withRecipes(withWaits({ ...calls, stopped }, replacement)))
   followed.set(service, { current, replacement })
-  expectCloseByService.set(service, Effect.suspend(() => expectCloseOf(current())))
+  addExpectClose(service, Effect.suspend(() => expectCloseOf(current())))
   return service
 }

@@ -3,7 +3,7 @@ import type { Effect, Scope } from "effect"
 import type { DirectCalls } from "../../DirectCalls.ts"
 import type { DistKv, EntriesOptions, Status } from "../../DistKv.ts"
 import type { Compacted, ReadError, Shutdown } from "../../DistKvError.ts"
-import { expectCloseByService } from "../../ExpectClose.ts"
+import { addExpectClose } from "../../ExpectClose.ts"
 import type { CallDurations } from "../Durations.ts"
 import type { NestedCall } from "../NestedTxns.ts"
 import type { ServedCopy } from "../RangeCopies.ts"
@@ -61,6 +61,6 @@ export const findNodeCalls = (service: DistKv["Service"]): NodeCalls | undefined
 
 export const withNodeCalls = (service: DistKv["Service"], calls: NodeCalls): DistKv["Service"] => {
   registered.set(service, calls)
-  if (calls.expectClose !== undefined) expectCloseByService.set(service, calls.expectClose)
+  if (calls.expectClose !== undefined) addExpectClose(service, calls.expectClose)
   return service
 }

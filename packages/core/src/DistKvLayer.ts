@@ -21,6 +21,7 @@ import { type LogStore } from "./ports/LogStore.ts"
 import * as MemoryLogStore from "./ports/MemoryLogStore.ts"
 import * as MemoryStateStore from "./ports/MemoryStateStore.ts"
 import * as MemoryTransport from "./ports/MemoryTransport.ts"
+import { describeMissingHistory } from "./ports/MissingHistory.ts"
 import type { StateStore } from "./ports/StateStore.ts"
 import { Transport } from "./ports/Transport.ts"
 import { joinOneOf } from "./recipes/Joining.ts"
@@ -72,6 +73,8 @@ const make = Effect.fnUntraced(function*(
   // With a bucket, a new node bootstraps only once it knows that there is nothing to restore.
   const isDeferred = backup !== null && settings.start === "bootstrap"
   const node = yield* RaftNode.make(isDeferred ? { ...settings, start: "await" } : settings, replica, backup?.permit)
+  const missingHistory = describeMissingHistory(node.stateStore)
+  if (missingHistory !== null) yield* Effect.annotateLogs(Effect.logWarning(missingHistory), "node", node.state.id)
   const bucket = backup === null ? null : yield* backup.start(node)
   if (isDeferred) yield* Effect.forkScoped(Effect.annotateLogs(bucket!.bootstrap, "node", node.state.id))
   const service = Service.make(node, yield* ReadRedisStatus)

@@ -220,6 +220,7 @@ export {
 export * as MemoryLogStore from "./ports/MemoryLogStore.ts"
 export * as MemoryStateStore from "./ports/MemoryStateStore.ts"
 export * as MemoryTransport from "./ports/MemoryTransport.ts"
+export * as StateSnapshot from "./ports/StateSnapshot.ts"
 export {
   type Checkpoint,
   type DeletedKey,

@@ -3,7 +3,7 @@
  * table of `store/tables/RowTables.ts`, which describes the keys. A row begins with its key: two numbers up to
  * 2^53 - 1, eight bytes each and big-endian, so that rows are ordered by their bytes.
  */
-import { allocate, copyOf, putU32 } from "./Bytes.ts"
+import { allocate, copyOf, getU32, putU32 } from "./Bytes.ts"
 import type { SessionId } from "./Position.ts"
 
 /** The length of a key. */
@@ -33,6 +33,16 @@ const putBigEndian = (bytes: Uint8Array, at: number, value: number): void => {
   putU32(bytes, at, swapped(Math.floor(value / 2 ** 32)))
   putU32(bytes, at + 4, swapped(value % 2 ** 32))
 }
+
+const getBigEndian = (bytes: Uint8Array, at: number): number =>
+  swapped(getU32(bytes, at)) * 2 ** 32 + swapped(getU32(bytes, at + 4))
+
+/** A stored row with the numbers of its key. */
+export const toSessionRow = (bytes: Uint8Array): SessionRow => ({
+  session: getBigEndian(bytes, 0) as SessionId,
+  block: getBigEndian(bytes, 8),
+  bytes
+})
 
 /** A 32-bit number with its bytes in the other order. */
 export const swapped = (value: number): number =>

@@ -79,7 +79,7 @@ export const flawOfWrite = ({ entries, reset }: LogWrite, first: LogIndex, last:
   return stray === -1 ? null : `entry ${entries[stray]!.index} follows entry ${start + stray - 1} in one write`
 }
 
-/** The port to a node's durable log. `logStoreLaws` tests an implementation. */
+/** The port to a node's durable log. `testStorage` tests an implementation. */
 export class LogStore extends Context.Service<LogStore, {
   /** Reads the log. Fails if it is damaged, in a newer format, or behind its mark. */
   readonly recover: Effect.Effect<RecoveredLog, StorageFailed>

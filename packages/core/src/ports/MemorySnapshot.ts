@@ -33,13 +33,24 @@ export const snapshotOf = (
   sessions: Iterable<Uint8Array>,
   past: MemoryPast | null
 ): StoredSnapshot => {
-  const chunks: Array<Uint8Array> = []
   const header = past === null || past.since <= given.compactRevision ? given : { ...given, pastSince: past.since }
   const version = past === null ? snapshotVersion : pastSnapshotVersion
+  return storeSnapshot(header, version, (writer) => {
+    for (const entry of entries) writer.add({ _tag: "Entry", entry })
+    for (const event of history) writer.add(past === null ? { _tag: "Event", event } : past.rowOf(event))
+    for (const row of sessions) writer.add({ _tag: "Session", row })
+  })
+}
+
+/** Keeps the bytes of the rows that `addRows` writes. */
+export const storeSnapshot = (
+  header: SnapshotHeader,
+  version: number,
+  addRows: (writer: SnapshotWriter) => void
+): StoredSnapshot => {
+  const chunks: Array<Uint8Array> = []
   const writer = new SnapshotWriter(header, (chunk) => chunks.push(chunk), version)
-  for (const entry of entries) writer.add({ _tag: "Entry", entry })
-  for (const event of history) writer.add(past === null ? { _tag: "Event", event } : past.rowOf(event))
-  for (const row of sessions) writer.add({ _tag: "Session", row })
+  addRows(writer)
   const id = writer.end()
   const bytes = join(chunks)
   return {
@@ -58,6 +69,19 @@ export interface ReadSnapshot {
   readonly rows: ReadonlyArray<SnapshotRow>
 }
 
+/** Checks and decodes the pieces that the array has when the Effect runs. */
+export const readSnapshot = (pieces: ReadonlyArray<Uint8Array>): Effect.Effect<ReadSnapshot, MalformedSnapshot> =>
+  Effect.try({
+    try: () => {
+      const rows: Array<SnapshotRow> = []
+      const reader = new SnapshotReader({ header: () => {}, row: (row) => rows.push(row) })
+      for (const piece of pieces) reader.push(piece)
+      const { header } = reader.end()
+      return { header, version: reader.version, rows }
+    },
+    catch: (cause) => cause
+  }).pipe(Effect.catch((cause) => cause instanceof MalformedSnapshot ? Effect.fail(cause) : Effect.die(cause)))
+
 /** Receives a snapshot piece by piece. */
 export class MemoryReceiver {
   private readonly pieces: Array<Uint8Array> = []
@@ -67,14 +91,5 @@ export class MemoryReceiver {
   }
 
   /** The received snapshot, if it is complete. */
-  readonly read: Effect.Effect<ReadSnapshot, MalformedSnapshot> = Effect.try({
-    try: () => {
-      const rows: Array<SnapshotRow> = []
-      const reader = new SnapshotReader({ header: () => {}, row: (row) => rows.push(row) })
-      for (const piece of this.pieces) reader.push(piece)
-      const { header } = reader.end()
-      return { header, version: reader.version, rows }
-    },
-    catch: (cause) => cause
-  }).pipe(Effect.catch((cause) => cause instanceof MalformedSnapshot ? Effect.fail(cause) : Effect.die(cause)))
+  readonly read: Effect.Effect<ReadSnapshot, MalformedSnapshot> = readSnapshot(this.pieces)
 }

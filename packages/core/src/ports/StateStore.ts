@@ -249,7 +249,7 @@ export interface StateSpace {
   readonly pageBytes: number
 }
 
-/** The port to a node's checkpointed state. `stateStoreLaws` tests an implementation. */
+/** The port to a node's checkpointed state. `testStorage` tests an implementation. */
 export class StateStore extends Context.Service<StateStore, {
   /** Reads the position of the state; null if there has been no checkpoint. */
   readonly recover: Effect.Effect<StateMeta | null, StorageFailed>
@@ -298,7 +298,7 @@ export class StateStore extends Context.Service<StateStore, {
   ) => Effect.Effect<StoredSnapshot | null, SnapshotUnwritten | StorageFailed, Scope.Scope>
   /** Starts to receive a snapshot; one at a time. */
   readonly receive: Effect.Effect<IncomingSnapshot, SnapshotUnwritten, Scope.Scope>
-  /** Reads of the past. Stores that were written for the first release do not have it. */
+  /** Reads of the past. A node needs it and `eventsUnsafe` for all calls to work, and warns if one is missing. */
   readonly past?: PastStore | undefined
   /**
    * Finds the keys with a lease or a time to live. Without it, a node keeps them all in memory. Its type is

@@ -130,7 +130,7 @@ export interface OpenTransport {
   readonly meetings?: Meetings | undefined
 }
 
-/** The port to the other nodes. `transportLaws` tests an implementation. */
+/** The port to the other nodes. `testTransport` tests an implementation. */
 export class Transport extends Context.Service<Transport, {
   /** This node's own public key. */
   readonly publicKey: PublicKey

@@ -3,8 +3,8 @@
  * it.
  *
  * `explore` looks for the few calls and faults that break your own service. `simulate` keeps it under load during
- * random faults. `SimCluster` is the simulated world, driven step by step. The other exports are their parts, and the
- * laws that every implementation of a port must satisfy.
+ * random faults. `SimCluster` is the simulated world, driven step by step. `testStorage` and `testTransport` run the
+ * contract tests of your own Layers. The other exports are their parts.
  */
 export {
   checkLinearizable,
@@ -13,6 +13,9 @@ export {
   type Operation,
   type Verdict
 } from "./clients/Linearizability.ts"
+export type { MissingPart, RegisterTest } from "./contracts/ContractTest.ts"
+export { type StorageUnderTest, testStorage } from "./contracts/testStorage.ts"
+export { testTransport, type TransportUnderTest } from "./contracts/testTransport.ts"
 export * from "./deprecated.ts"
 export * from "./explore/Contract.ts"
 export { explore, type ServiceTest } from "./explore/explore.ts"

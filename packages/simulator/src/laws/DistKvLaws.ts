@@ -171,7 +171,8 @@ const waitingLaws: ReadonlyArray<DistKvLaw> = [
 
 const Numbers = Schema.Struct({ reads: Schema.Number, logCommits: Schema.Number, keys: Schema.Number })
 
-const clusterLaws: ReadonlyArray<DistKvLaw> = [
+/** These expect a cluster of one. */
+export const singleNodeLaws: ReadonlyArray<DistKvLaw> = [
   law("the status shows the node, its members and its readiness", (kv, start) =>
     Effect.gen(function*() {
       yield* kv.set("a", "1")
@@ -190,7 +191,10 @@ const clusterLaws: ReadonlyArray<DistKvLaw> = [
       )
       yield* expectEqual("its key as a member", members[0]?.publicKey, publicKey)
       yield* expectEqual("the list of members", yield* kv.members.list, members)
-    })),
+    }))
+]
+
+const clusterLaws: ReadonlyArray<DistKvLaw> = [
   law("the metrics are increasing numbers", (kv) =>
     Effect.gen(function*() {
       const before = yield* Schema.decodeUnknownEffect(Numbers)(yield* kv.metrics)
@@ -223,6 +227,7 @@ export const distKvLaws: ReadonlyArray<DistKvLaw> = [
   ...rangeLaws,
   ...sessionLaws,
   ...waitingLaws,
+  ...singleNodeLaws,
   ...clusterLaws,
   ...distKvModifyLaws,
   ...distKvLeaseLaws,

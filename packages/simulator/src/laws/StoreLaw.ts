@@ -1,7 +1,7 @@
 /** Types and checks for both suites of store laws. */
 import { type LogId, type StartError, StorageFailed } from "@distkv/core"
 import type { Scope } from "effect"
-import { Effect, Schema } from "effect"
+import { Effect, Predicate, Schema } from "effect"
 import { crc32 } from "node:zlib"
 
 /**
@@ -29,13 +29,16 @@ export interface StoreLaw<Store, Place> {
 export class LawBroken extends Schema.TaggedError<LawBroken>()("LawBroken", { message: Schema.String }) {}
 
 /** A value as text, with all kinds of byte arrays in hexadecimal. Long ones are shown by their start and checksum. */
-const show = (value: unknown): string =>
+const show = (value: unknown, sortsFields = false): string =>
   JSON.stringify(value, (_, part: unknown) => {
     if (part instanceof Uint8Array) return hex(part)
     // A Buffer converts itself to this form before the replacer is called.
     if (isBufferJson(part)) return hex(Uint8Array.from(part.data))
-    return part instanceof Map ? [...part] : part
+    if (part instanceof Map) return [...part]
+    return sortsFields && Predicate.isObject(part) ? Object.fromEntries(Object.entries(part).sort(byName)) : part
   }) ?? "undefined"
+
+const byName = ([a]: [string, unknown], [b]: [string, unknown]): number => a < b ? -1 : 1
 
 const hex = (bytes: Uint8Array): string => {
   const digits = Array.from(bytes.subarray(0, 64), (byte) => byte.toString(16).padStart(2, "0")).join("")
@@ -49,11 +52,11 @@ const isBufferJson = (part: unknown): part is { readonly data: ReadonlyArray<num
 const shorten = (text: string): string =>
   text.length > 600 ? `${text.slice(0, 600)}… (${text.length} characters)` : text
 
-/** Fails unless both values have the same content. */
+/** Fails unless both values have the same content. The order of their fields does not matter. */
 export const expectEqual = Effect.fnUntraced(
   function*(what: string, actual: unknown, expected: unknown): Effect.fn.Return<void, LawBroken> {
     const [found, wanted] = [show(actual), show(expected)]
-    if (found !== wanted) {
+    if (found !== wanted && show(actual, true) !== show(expected, true)) {
       return yield* new LawBroken({ message: `${what}: expected ${shorten(wanted)}, found ${shorten(found)}` })
     }
   }

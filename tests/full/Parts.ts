@@ -9,6 +9,8 @@ import { scenarios as sizeScenarios } from "../chaos/size/Scenarios.ts"
 import { targets } from "../fuzz/Targets.ts"
 import { readMutants } from "../mutants/list.mjs"
 import { findPlays } from "../simulation/scenarios/tests.mjs"
+import { rows as toolchains } from "../toolchains/rows/index.ts"
+import { ownLayers } from "../toolchains/rows/OwnLayers.ts"
 
 export interface Part {
   readonly name: string
@@ -154,6 +156,8 @@ const services = Array.from(Map.groupBy(serviceScenarios.keys(), nameServicePart
 const simulations = Object.entries({ failovers: 200, replicas: 100, deployments: 100, bucket: 300, clients: 100 })
   .map(([kind, seeds]) => makePart(`sim-${kind}`, `sim --${kind} --seeds ${seeds} --from $SEED`))
 
+const otherToolchains = [...toolchains.keys()].filter((name) => !(name in ownLayers))
+
 export const parts: ReadonlyArray<Part> = [
   ...extendedTests,
   makePart("extended-misuse", `test --full ${misuse}`, "idle"),
@@ -174,7 +178,8 @@ export const parts: ReadonlyArray<Part> = [
   { ...makePart("overload", "bench overload --rows client,embedded,http", "root", "idle"), minutes: 32 },
   makePart("judges", "judges", "idle", "micromamba"),
   makePart("runtimes", "runtimes"),
-  makePart("toolchains", "toolchains", "idle", "redis-cli"),
+  makePart("toolchains", `toolchains --only ${otherToolchains.join()}`, "idle", "redis-cli"),
+  makePart("own-layers", `toolchains --only ${Object.keys(ownLayers).join()}`, "idle"),
   makePart("site", "docs"),
   makePart("deploy", "deploy:check", "root", "idle", "docker-compose", "kube-apiserver", "minio")
 ]

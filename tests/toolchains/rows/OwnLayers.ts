@@ -85,7 +85,7 @@ const checkBugs = async (project: Project): Promise<void> => {
     copyExamples(project)
     project.write(`sqlite-storage/${file}`, readChanged(project, `sqlite-storage/${file}`, from, to))
     const output = await runTests([name]).catch((error: Error) => error.message)
-    expectText(`${file} without ${from}`, output, new RegExp(`^not ok \\d+ - ${name}[^]*LawBroken`, "m"))
+    expectText(`${file} without ${from}`, output, new RegExp(`^not ok \\d+ - ${name}[^]*: expected `, "m"))
   }
 }
 

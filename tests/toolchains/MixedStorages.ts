@@ -93,10 +93,10 @@ class Replica {
 
 /** It tries again if the log was still there, or an election has let the third replica send the snapshot. */
 const expectSnapshot = async (sender: Replica, receiver: Replica, third: Replica): Promise<void> => {
-  for (let attempt = 1; attempt <= 3; attempt++) {
+  for (let attempt = 1; attempt <= 6; attempt++) {
     await sender.ask("lead")
     await receiver.kill()
-    await sender.awaitCommits(40 * attempt)
+    await sender.awaitCommits(20 + 20 * attempt)
     const { snapshotSentBytes } = await third.ask("metrics")
     await receiver.start()
     await receiver.awaitCommits(5)

@@ -42,7 +42,7 @@ const checkContracts = async (project: Project): Promise<void> => {
   // The one test that is left out is that of `past.countUnsafe`.
   await project.expect([...nodeTest, "sqlite-storage/test.ts"], /# pass \d{3}\n# fail 0\n.*\n# skipped 1\n/)
   await project.expect([...nodeTest, "counting-transport/test.ts"], /# pass \d\d\n# fail 0\n.*\n# skipped 0\n/)
-  await project.expect(["vitest", "run", "--maxWorkers=1"], /Files +2 passed.*\s+Tests +\d{3} passed \| 1 skipped/)
+  await project.expect(["vitest", "run", "--maxWorkers=1"], /Files +3 passed.*\s+Tests +\d{3} passed \| 1 skipped/)
 }
 
 /** Mistakes in the storage, each under the name of the test that must fail. */

@@ -6,22 +6,27 @@ import { join, resolve } from "node:path"
 import { endWithUsage, readArguments } from "../../scripts/arguments.mjs"
 import { Project } from "../toolchains/Project.ts"
 
-const usage = `npm run explore -- [--shard I/N] [--only PATTERN] [--packed DIRECTORY] [--workers N]
+const usage = `npm run explore -- [--shard I/N] [--only PATTERN] [--seeds N] [--packed DIRECTORY] [--workers N]
 
 Each bug must be found from nine of ten fresh seeds, shrink to six steps at most, and repeat in another process.
-Each repair must pass 1,000 runs.
+A program's bug must be found from all ten. Each repair must pass 1,000 runs, within a heap of 1 GiB.
 
   --shard    take every Nth service, from the Ith on
+  --only     take those whose kind and name match, such as "bug program" or "seats"
+  --seeds    make a sample with fewer than ten seeds, of 100 runs each
   --packed   take the tarball that npm run pack has written there`
 
 const options = readArguments(usage, {
   shard: { type: "string", default: "1/1" },
   only: { type: "string" },
+  seeds: { type: "string", default: "10" },
   packed: { type: "string" },
   workers: { type: "string" }
 })
 const workers = Number(options.workers ?? availableParallelism())
 if (!Number.isInteger(workers) || workers < 1) endWithUsage(usage, "--workers must be 1 or more")
+const seeds = Number(options.seeds)
+if (!Number.isInteger(seeds) || seeds < 1) endWithUsage(usage, "--seeds must be 1 or more")
 const [shard = 0, shards = 0] = options.shard.split("/").map(Number)
 if (!(shard >= 1 && shard <= shards)) endWithUsage(usage, "--shard must be like 1/3")
 
@@ -34,13 +39,13 @@ interface Task {
 interface Result extends Task {
   readonly seed: number
   readonly cpuSeconds: number
+  readonly heapBytes: number
   readonly runs?: number
   readonly message?: string
   readonly reason?: string
   readonly steps?: ReadonlyArray<unknown>
 }
 
-const seeds = 10
 const limitMs = 4 * 3_600_000
 
 const folder = mkdtempSync(join(tmpdir(), "distkv-explore-"))
@@ -51,8 +56,13 @@ if (options.packed === undefined) {
   await readOutput([process.execPath, join(repository, "scripts", "pack.mjs"), "--no-parts", "--to", packed])
 }
 const project = new Project(join(folder, "project"))
-await project.install({ template: "explore-effect" }, packed)
-cpSync(join(repository, "examples", "partition-test", "bugs"), project.directory, { recursive: true })
+const examples = join(repository, "examples")
+const { dependencies, devDependencies } = JSON.parse(readFileSync(join(examples, "package.json"), "utf8"))
+const tools = ["@hono/node-server", "express", "fastify", "hono", "jose", "zod"]
+  .map((name) => `${name}@${dependencies[name] ?? devDependencies[name]}`)
+await project.install({ template: "explore-effect", tools }, packed)
+for (const part of ["partition-test", "readme"]) cpSync(join(examples, part), project.path(part), { recursive: true })
+const main = join("partition-test", "bugs", "main.ts")
 
 const readResults = ({ kind, name }: Task): ReadonlyArray<Result> =>
   readFileSync(file, "utf8").split("\n").slice(0, -1).map((line): Result => JSON.parse(line))
@@ -62,18 +72,27 @@ const readResults = ({ kind, name }: Task): ReadonlyArray<Result> =>
 const runTasks = (tasks: ReadonlyArray<Task>): Promise<unknown> =>
   Promise.all(Array.from(Map.groupBy(tasks, (_, i) => i % workers).values(), (share) => {
     const texts = share.map((task) => JSON.stringify(task))
-    return project.run(["node", "--expose-gc", "main.ts", file, ...texts], { TMPDIR: folder }, undefined, limitMs)
+    return project.run(
+      ["node", "--expose-gc", "--max-old-space-size=1024", main, file, ...texts],
+      { TMPDIR: folder },
+      undefined,
+      limitMs
+    )
   }))
 
-const catalogue: Record<"bugs" | "repairs", ReadonlyArray<string>> = JSON.parse(await project.run(["node", "main.ts"]))
+const catalogue: Record<"bugs" | "repairs", ReadonlyArray<string>> = JSON.parse(await project.run(["node", main]))
 const cases = [
   ...catalogue.bugs.map((name): Task => ({ kind: "bug", name })),
   ...catalogue.repairs.map((name): Task => ({ kind: "repair", name }))
-].filter(({ name }, i) => i % shards === shard - 1 && new RegExp(options.only ?? "").test(name))
+].filter(({ kind, name }, i) => i % shards === shard - 1 && new RegExp(options.only ?? "").test(`${kind} ${name}`))
 if (cases.length === 0) endWithUsage(usage, `no service matches ${options.only}`)
 
 const readFindings = (name: string): ReadonlyArray<Result> =>
-  readResults({ kind: "bug", name }).filter(({ reason = "" }) => ["always", "model", "verify"].includes(reason))
+  readResults({ kind: "bug", name }).filter(({ message = "", reason = "" }) =>
+    reason === "defect"
+      ? message.includes("DecodeFailed")
+      : ["always", "model", "verify", "unrecovered"].includes(reason)
+  )
 
 const findRepeat = ({ name, seed }: Result): Result | undefined =>
   readResults({ kind: "repeat", name }).find((result) => result.seed === seed)
@@ -91,7 +110,7 @@ const judgeBug = (name: string): readonly [isOk: boolean, text: string] => {
   const most = Math.max(0, ...found.map(({ steps }) => steps!.length))
   const repeated = found.filter((result) => readStory(findRepeat(result)) === readStory(result)).length
   return [
-    found.length >= seeds - 1 && most <= 6 && repeated === found.length,
+    found.length >= (name.startsWith("program.") ? 1 : 0.9) * seeds && most <= 6 && repeated === found.length,
     `found from ${found.length} of ${seeds} seeds, in at most ${most} steps; ${repeated} repeat their story`
   ]
 }
@@ -99,7 +118,7 @@ const judgeBug = (name: string): readonly [isOk: boolean, text: string] => {
 const judgeRepair = (results: ReadonlyArray<Result>): readonly [isOk: boolean, text: string] => {
   const passed = results.reduce((sum, { runs = 0 }) => sum + runs, 0)
   const failure = results.find(({ message }) => message !== undefined)?.message
-  return [failure === undefined && passed >= 1000, failure ?? `${passed} runs pass`]
+  return [failure === undefined && passed >= 100 * seeds, failure ?? `${passed} runs pass`]
 }
 
 let failed = 0
@@ -107,7 +126,9 @@ for (const task of cases) {
   const results = readResults(task)
   const [isOk, text] = task.kind === "bug" ? judgeBug(task.name) : judgeRepair(results)
   const seconds = results.reduce((sum, { cpuSeconds }) => sum + cpuSeconds, 0) / results.length
-  console.log(`${isOk ? "ok    " : "FAILED"} ${task.kind} ${task.name}: ${text} (${seconds.toFixed(1)} s of CPU each)`)
+  const heap = Math.round(Math.max(...results.map(({ heapBytes }) => heapBytes)) / 2 ** 20)
+  const cost = `${seconds.toFixed(1)} s of CPU each, ${heap} MiB of heap`
+  console.log(`${isOk ? "ok    " : "FAILED"} ${task.kind} ${task.name}: ${text} (${cost})`)
   if (!isOk) failed++
 }
 console.log(`${cases.length - failed} passed, ${failed} failed`)

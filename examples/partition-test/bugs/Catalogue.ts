@@ -5,8 +5,10 @@ import { exploreEffectBank } from "./EffectBank.ts"
 import { exploreInterest } from "./Interest.ts"
 import { exploreOrders } from "./Orders.ts"
 import { explorePrices } from "./Prices.ts"
+import { correctPrograms, programs } from "./Programs.ts"
 import { explorePromiseBank } from "./PromiseBank.ts"
 import { exploreReceipts } from "./Receipts.ts"
+import { refusals } from "./Refusals.ts"
 import { exploreSearchIndex } from "./SearchIndex.ts"
 import { exploreSeats } from "./Seats.ts"
 import { exploreSettlement } from "./Settlement.ts"
@@ -15,7 +17,10 @@ type Exploration = (options?: ExploreOptions) => Promise<ExploreReport>
 
 const banks = Object.entries({ effectBank: exploreEffectBank, promiseBank: explorePromiseBank })
 
-const others = Object.entries({
+const prefixNames = <A>(prefix: string, table: Readonly<Record<string, A>>): ReadonlyArray<readonly [string, A]> =>
+  Object.entries(table).map(([name, value]) => [`${prefix}.${name}`, value])
+
+const services = Object.entries({
   settlement: exploreSettlement,
   prices: explorePrices,
   interest: exploreInterest,
@@ -25,6 +30,8 @@ const others = Object.entries({
   searchIndex: exploreSearchIndex
 })
 
+const others = [...services, ...prefixNames("program", programs)]
+
 export const bugs: ReadonlyMap<string, Exploration> = new Map([
   ...banks.flatMap(([name, run]) => bankBugs.map((bug) => [`${name}.${bug}`, run.bind(null, bug)] as const)),
   ...others.map(([name, run]) => [name, run.bind(null, true)] as const)
@@ -32,5 +39,7 @@ export const bugs: ReadonlyMap<string, Exploration> = new Map([
 
 export const repairs: ReadonlyMap<string, Exploration> = new Map([
   ...banks.map(([name, run]) => [name, run.bind(null, undefined)] as const),
-  ...others.map(([name, run]) => [name, run.bind(null, false)] as const)
+  ...others.map(([name, run]) => [name, run.bind(null, false)] as const),
+  ...prefixNames("program", correctPrograms),
+  ...prefixNames("refusal", refusals)
 ])

@@ -12,10 +12,10 @@ export const exploring: Rows = {
     isAlone: true,
     check: async (project) => {
       expectText("the search for Effect", String(existsSync(project.path("node_modules", "effect"))), "false")
-      await project.expect([process.execPath, "--test", "--test-reporter=tap", "node.mjs"], /# pass 3/)
-      await project.expect([otherNode(project), "node.mjs"], /pass 3/)
-      await project.expect(["jest", "--json", "jest.test.js"], /"numPassedTests":3,/)
-      await project.expect(["vitest", "run", "vitest.test.mjs"], /Tests +3 passed/)
+      await project.expect([process.execPath, "--test", "--test-reporter=tap", "node.mjs"], /# pass 5/)
+      await project.expect([otherNode(project), "node.mjs"], /pass 5/)
+      await project.expect(["jest", "--json", "jest.test.js"], /"numPassedTests":5,/)
+      await project.expect(["vitest", "run", "vitest.test.mjs"], /Tests +5 passed/)
       await project.run([
         "tsc",
         "--noEmit",

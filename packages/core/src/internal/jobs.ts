@@ -40,7 +40,7 @@ export {
   toRunning
 } from "../formats/JobState.ts"
 export { checkOptions, refuse, schemaRule } from "../recipes/Arguments.ts"
-export { observeHandler } from "../recipes/HandlerObserver.ts"
+export { observeHandler, rejectPayload } from "../recipes/HandlerObserver.ts"
 export type { ProcessLease } from "../recipes/leases/ProcessLease.ts"
 export { acquireSharedLease } from "../recipes/leases/SharedLease.ts"
 export { keepWatching, untilAvailable } from "../recipes/Outages.ts"

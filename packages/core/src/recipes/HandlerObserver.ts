@@ -4,6 +4,8 @@ import { Context, Effect } from "effect"
 export interface ObservedJob {
   readonly data: unknown
   readonly attempt: number
+  /** True if the schema has rejected the payload, so that no handler runs. */
+  readonly isRejected?: boolean
 }
 
 /** Wraps one run of a handler. `queue` is the base of the queue's keys. */
@@ -27,4 +29,10 @@ export const observeHandler = <Job extends ObservedJob, Control, R>(
     HandlerObserver,
     (observe) =>
       observe === null ? handler : (job, control) => observe(queue, job, Effect.suspend(() => handler(job, control)))
+  )
+
+/** Fails with the error of a payload that the worker's schema has rejected. */
+export const rejectPayload = <E>(queue: string, job: ObservedJob, error: E): Effect.Effect<never, E> =>
+  HandlerObserver.use((observe) =>
+    observe?.(queue, { ...job, isRejected: true }, Effect.fail(error)) ?? Effect.fail(error)
   )

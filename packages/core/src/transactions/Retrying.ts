@@ -4,7 +4,7 @@
  * Invariant (I224): the function runs again only if its commit was not sent, or the store has answered that a guard
  * failed. So it takes effect once at most.
  */
-import { Effect, Exit } from "effect"
+import { Clock, Effect, Exit } from "effect"
 import type { CallOptions } from "../DistKv.ts"
 import { DeadlineExceeded, InvalidRequest } from "../DistKvError.ts"
 import { checkTimeout } from "../requests/Checks.ts"
@@ -14,6 +14,7 @@ import { checkOwnGuards, prepareCommit, sendCommit } from "./Commit.ts"
 import { Deadline } from "./Deadline.ts"
 import type { Store } from "./RevisionReader.ts"
 import type { TransactionError } from "./TransactionCalls.ts"
+import { TransactionObserver } from "./TransactionObserver.ts"
 import { Turn } from "./Turn.ts"
 
 /** A read reports its own error at the deadline, such as `NoLeader`. The function gets this long to pass that on. */
@@ -66,9 +67,11 @@ export const runTransaction = <A, E, R>(
 ): Effect.Effect<A, E | TransactionError, R> => {
   const timeout = checkTimeout(writeOptions.call, options)
   if (timeout instanceof InvalidRequest) return Effect.fail(timeout)
-  return Effect.clockWith((clock) => {
-    const deadline = new Deadline(clock, timeout)
-    const turn = new Turn(kv, deadline)
-    return Effect.ensuring(repeat(kv, body, deadline, turn), Effect.suspend(() => turn.end()))
-  })
+  return Effect.withFiber((fiber) =>
+    fiber.getRef(TransactionObserver)(kv, (observed) => {
+      const deadline = new Deadline(fiber.getRef(Clock.Clock), timeout)
+      const turn = new Turn(kv, deadline, observed)
+      return Effect.ensuring(repeat(observed, body, deadline, turn), Effect.suspend(() => turn.end()))
+    })
+  )
 }

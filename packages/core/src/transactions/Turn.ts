@@ -75,8 +75,9 @@ export class Turn {
   /** The duration of the function's last run. */
   private runMs = 0
 
-  constructor(kv: Store, deadline: Deadline) {
-    this.kv = kv
+  /** The transactions of one `kv` know each other. This one's calls go through `observed`. */
+  constructor(kv: Store, deadline: Deadline, observed: Store = kv) {
+    this.kv = observed
     this.deadline = deadline
     this.since = deadline.now()
     this.rivals = rivalsByStore.get(kv) ?? { lines: new LocalLines(), tickets: new KnownTickets(kv), commitMs: 0 }

@@ -15,7 +15,7 @@ import {
   type Op,
   txnCommand
 } from "@distkv/core/internal/contract"
-import { invalid, runCodec, writeJson } from "@distkv/core/internal/jobs"
+import { invalid, rejectPayload, runCodec, writeJson } from "@distkv/core/internal/jobs"
 import { Cause, Deferred, Effect, Exit, type Fiber, Latch, Predicate, Random, Result } from "effect"
 import { describeCause } from "../Failure.ts"
 import type { Job } from "../JobQueueCalls.ts"
@@ -151,7 +151,12 @@ export class Attempt<A, R> implements Stopping {
         timer?.interruptUnsafe()
       }
       return this.reason !== null ? Effect.void : Effect.matchEffect(decoded, {
-        onFailure: (reason) => Effect.fail(invalid(`this worker's schema rejects the payload: ${reason}`)),
+        onFailure: (reason) =>
+          rejectPayload(
+            source.queue.base,
+            { data: element, attempt: claim.attempts },
+            invalid(`this worker's schema rejects the payload: ${reason}`)
+          ),
         onSuccess: (data) => handler({ data, id, attempt: claim.attempts, commit: (...ops) => this.commit(ops) }, this)
       })
     })

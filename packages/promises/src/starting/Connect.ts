@@ -6,6 +6,7 @@ import { Context, Effect, Layer } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import type { ConnectOptions } from "../api/Options.ts"
 import { invalid } from "../running/Failures.ts"
+import { openSimulated } from "./Simulated.ts"
 import { type Build, captureOptions, checkNames, type Names, omitStartOptions, start, startNames } from "./Start.ts"
 
 const names: Names<ConnectOptions> = {
@@ -49,6 +50,8 @@ const build = (options: ConnectOptions): Build =>
  * ```
  */
 export const connect = async (given: ConnectOptions): Promise<DistKv> => {
+  const simulated = openSimulated(given)
+  if (simulated !== undefined) return simulated
   const options = captureOptions(given)
   checkNames("connect", options, names)
   return await start(options, false, build(options))

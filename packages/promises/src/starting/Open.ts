@@ -6,6 +6,7 @@ import type { MemoryDistKv } from "../api/MemoryDistKv.ts"
 import type { MemoryOptions, NodeOptions, OpenOptions, RedisOptions } from "../api/Options.ts"
 import { toStarted } from "./Embedded.ts"
 import { openOnDisk } from "./OnDisk.ts"
+import { openSimulated } from "./Simulated.ts"
 import { type Build, captureOptions, checkNames, type Names, start, startNames } from "./Start.ts"
 
 const memoryNames: Names<MemoryOptions> = { ...startNames, memory: true, redis: true }
@@ -53,6 +54,8 @@ export function open(
 export function open(options: MemoryOptions): Promise<MemoryDistKv>
 export function open(options: OpenOptions): Promise<DistKv>
 export async function open(given: OpenOptions): Promise<DistKv> {
+  const simulated = openSimulated(given)
+  if (simulated !== undefined) return simulated
   const options = captureOptions(given)
   if ((options as Partial<MemoryOptions> | undefined)?.memory === true) {
     return await openInMemory(options as MemoryOptions)

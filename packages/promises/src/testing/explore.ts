@@ -2,7 +2,7 @@
 import type { Checks, ExploreOptions, ExploreReport, ServiceModel } from "@distkv/simulator/internal/contract"
 import { runExploration } from "@distkv/simulator/internal/explore"
 import type { DistKv } from "../api/DistKv.ts"
-import { promiseApi } from "./PromiseApi.ts"
+import { makePromiseApi } from "./PromiseApi.ts"
 
 /** If a function has a parameter without a type, TypeScript infers nothing from the plain values that it returns. */
 type Uninferred = any
@@ -14,8 +14,10 @@ export interface ServiceTest<
   State = unknown,
   Modelled extends string = Action
 > {
-  /** Starts the service. It is called on each node, and again after each crash. */
+  /** Starts the service. It is called on each node, and again after each crash. `program` makes one of a file. */
   readonly service: (kv: DistKv, node: string) => Service | PromiseLike<Service>
+  /** Writes the first data. It runs once for each run, before any service starts. */
+  readonly setup?: ((kv: DistKv) => unknown) | undefined
   /** What clients do. `n` is a positive whole number that is unique in a run. */
   readonly actions:
     & Readonly<Record<Action, unknown>>
@@ -42,5 +44,5 @@ export const explore = async <
 ): Promise<ExploreReport<Action>> => {
   // Queues and schedules load these on demand, but a run cannot wait for a file.
   await Promise.all([import("../starting/parts/Worker.ts"), import("../starting/parts/Schedule.ts")])
-  return await runExploration(promiseApi, makeTest, options)
+  return await runExploration(makePromiseApi(), makeTest, options)
 }

@@ -29,7 +29,7 @@ export const makeChecks = (journal: Journal, moments: Moments): Checks => {
     always,
     sometimes: (holds, text) => {
       checkArguments("sometimes", holds, text)
-      journal.sometimes.set(text, journal.sometimes.get(text) || holds)
+      if (!journal.isMuted) journal.sometimes.set(text, journal.sometimes.get(text) || holds)
     },
     note: (text: unknown) => {
       const owner = currentOwner.getStore()

@@ -95,6 +95,8 @@ export interface ExploreOptions {
   readonly faults?: ReadonlyArray<Fault> | undefined
   /** The least time between the last step and `verify`, for slow timers and long TTLs. Default: 70,000 if needed. */
   readonly settleMs?: number | undefined
+  /** Checks that each action works again after the faults. Default: true, or false with `steps`. */
+  readonly recovery?: boolean | undefined
   /** The folder for the HTML report of a failure, or false for none. Default: a new temporary folder. */
   readonly reportDir?: string | false | undefined
   /** Ends the exploration before its next run. */
@@ -106,6 +108,8 @@ export interface ExploreReport<Action extends string = string> {
   readonly seed: number
   readonly runs: number
   readonly actions: Readonly<Record<Action, { readonly succeeded: number; readonly failed: number }>>
+  /** The attempts of jobs, by queue. That of a schedule is `cron/` and its name. */
+  readonly jobs: Readonly<Record<string, { readonly succeeded: number; readonly failed: number }>>
   /** The faults that have struck. */
   readonly faults: Readonly<Partial<Record<Fault, number>>>
   /** The errors that actions have failed with, by name. */
@@ -114,7 +118,7 @@ export interface ExploreReport<Action extends string = string> {
   readonly sometimes: Readonly<Record<string, number>>
   /** The runs whose calls had too many possible orders to compare them with the model. */
   readonly undecided: number
-  /** The warnings about mistakes in transactions, one for each place in your code. */
+  /** Mistakes in transactions, handlers that never succeeded, and recoveries that could not be awaited. */
   readonly warnings: ReadonlyArray<string>
 }
 
@@ -122,7 +126,16 @@ export interface ExploreReport<Action extends string = string> {
 export class ExplorationFailed extends Error {
   override readonly name = "ExplorationFailed"
   /** Which check has failed. */
-  declare readonly reason: "always" | "defect" | "model" | "verify" | "stuck" | "io" | "unreached" | "unrepeatable"
+  declare readonly reason:
+    | "always"
+    | "defect"
+    | "model"
+    | "verify"
+    | "stuck"
+    | "io"
+    | "unreached"
+    | "unrecovered"
+    | "unrepeatable"
   declare readonly seed: number
   /** With `seed`, they repeat the failure. Empty for the reason `unreached`. */
   declare readonly steps: ReadonlyArray<Step>

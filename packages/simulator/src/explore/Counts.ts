@@ -1,7 +1,7 @@
 /** What all runs of an exploration have reached. */
 import { describeError, isOutage, nameError } from "../service/Errors.ts"
 import type { ExploreReport } from "./Contract.ts"
-import type { Journal } from "./Journal.ts"
+import { hasSucceeded, type Journal } from "./Journal.ts"
 
 const increase = (counts: Map<string, number>, name: string, by: number = 1): void =>
   void counts.set(name, (counts.get(name) ?? 0) + by)
@@ -16,17 +16,26 @@ export class Counts {
   /** An error of each action, if possible one that no fault explains. */
   readonly #examples = new Map<string, string>()
   readonly #warnings = new Map<string, string>()
+  readonly #jobs = new Map<string, { succeeded: number; failed: number }>()
+  readonly #jobErrors = new Map<string, string>()
   #runs = 0
   #undecided = 0
 
-  add({ calls, isUndecided, sometimes, struck, warnings }: Journal): void {
+  add({ attempts, calls, isUndecided, sometimes, struck, warnings }: Journal): void {
     this.#runs++
     if (isUndecided) this.#undecided++
     for (const [place, message] of warnings) this.#warnings.set(place, message)
     for (const fault of struck) increase(this.#faults, fault)
     for (const [text, held] of sometimes) increase(this.#sometimes, text, held ? 1 : 0)
-    for (const { action, answer, failure } of calls) {
-      increase(answer === undefined ? this.#failed : this.#succeeded, action)
+    for (const { failure, queue } of attempts) {
+      const counts = this.#jobs.get(queue) ?? { succeeded: 0, failed: 0 }
+      counts[failure === undefined ? "succeeded" : "failed"]++
+      this.#jobs.set(queue, counts)
+      if (failure !== undefined && !this.#jobErrors.has(queue)) this.#jobErrors.set(queue, describeError(failure.error))
+    }
+    for (const call of calls) {
+      const { action, failure } = call
+      increase(hasSucceeded(call) ? this.#succeeded : this.#failed, action)
       if (failure === undefined) continue
       increase(this.#errors, nameError(failure.error) || "other")
       if (!this.#examples.has(action) || !isOutage(failure.error)) {
@@ -46,6 +55,12 @@ export class Counts {
       .map(([text]) => `sometimes(…, ${JSON.stringify(text)}) never held in ${this.#runs} runs`)
   }
 
+  #listFailingHandlers(): ReadonlyArray<string> {
+    return [...this.#jobs].filter(([, { succeeded }]) => succeeded === 0).map(([queue, { failed }]) =>
+      `the handler of ${queue} never succeeded in ${failed} attempts: ${this.#jobErrors.get(queue)}`
+    )
+  }
+
   toReport(seed: number): ExploreReport {
     return {
       seed,
@@ -54,11 +69,12 @@ export class Counts {
         name,
         { succeeded: this.#succeeded.get(name) ?? 0, failed: this.#failed.get(name) ?? 0 }
       ])),
+      jobs: Object.fromEntries(this.#jobs),
       faults: Object.fromEntries(this.#faults),
       errors: Object.fromEntries(this.#errors),
       sometimes: Object.fromEntries(this.#sometimes),
       undecided: this.#undecided,
-      warnings: [...this.#warnings.values()]
+      warnings: [...this.#warnings.values(), ...this.#listFailingHandlers()]
     }
   }
 }

@@ -4,11 +4,31 @@
  * A whole run happens within one turn of Node's event loop. So no real timer fires, no real I/O completes, and no other
  * test runs meanwhile. A timer that the service makes is an ordinary one, whose callback the simulation calls. That
  * includes `node:timers/promises`, `AbortSignal.timeout` and a `setTimeout` that a library has saved.
+ *
+ * The exception is a wait for a computation, such as a hash. The simulation then stands still, the service's timers do
+ * nothing, and the results are handed over in the order in which they were asked for.
  */
 import { AsyncResource, createHook } from "node:async_hooks"
-import { runInThisContext } from "node:vm"
 import { demand } from "../service/Arguments.ts"
-import { currentOwner, intercept, type Owner, readGlobal, simulateGlobals, type Undo } from "./Globals.ts"
+import {
+  adoptCryptoJob,
+  adoptWebComputations,
+  adoptZlibHandle,
+  type Computation,
+  holdCallback,
+  isCryptoJob
+} from "./Computations.ts"
+import {
+  currentOwner,
+  intercept,
+  nodeRealm,
+  type Owner,
+  readGlobal,
+  redefine,
+  simulateGlobals,
+  syncImports,
+  type Undo
+} from "./Globals.ts"
 
 type Callback = ((...args: ReadonlyArray<unknown>) => void) | null | undefined
 
@@ -16,9 +36,9 @@ type Callback = ((...args: ReadonlyArray<unknown>) => void) | null | undefined
 interface NodeTimer extends Disposable {
   readonly _idleTimeout?: number
   readonly _repeat?: number | null
-  readonly _onTimeout?: Callback
+  _onTimeout?: Callback
   readonly _timerArgs?: ReadonlyArray<unknown>
-  readonly _onImmediate?: Callback
+  _onImmediate?: Callback
   readonly _argv?: ReadonlyArray<unknown>
   refresh?: () => NodeTimer
 }
@@ -37,29 +57,108 @@ const realIo: ReadonlyMap<string, string> = new Map([
   ["PROCESSWRAP", "a child process"]
 ])
 
+/** Real work that a service may start, but that does not end within a run. */
+const endlessWork: ReadonlyMap<string, string> = new Map([
+  ["FSREQCALLBACK", "a file operation"],
+  ["WORKER", "a worker thread"],
+  ["MESSAGEPORT", "a MessageChannel"],
+  ["QUERYWRAP", "a DNS query"],
+  ["UDPWRAP", "a UDP socket"]
+])
+
+/** Addons name their resources freely, as in `bcrypt:EncryptAsyncWorker`. */
+const addonWork = /^(generic|napi_.*|.*:.*Worker)$/
+
+/** While a run lasts, this field of the process holds its end. Each API has its own copy of this module. */
+const currentRun = Symbol.for("distkv exploration")
+
+/** Keeps Node from calling a timer for real. */
+const silence = (timer: NodeTimer): Undo => {
+  const field = "_onTimeout" in timer ? "_onTimeout" : "_onImmediate"
+  const callback = timer[field]
+  if (callback != null) timer[field] = () => {}
+  return () => {
+    if (callback != null && timer._onImmediate === null) {
+      // Node has run this immediate, so `clearImmediate` would only read this field, and leave the callback.
+      Object.defineProperty(timer, "_destroyed", { get: () => (timer._onImmediate = null) === null })
+    }
+    timer[field] = callback
+  }
+}
+
 export class EventLoop {
   /** True if the user's code has run since the last `flush`, and may have left microtasks. */
   hasRun: boolean = false
+  /** The kinds of real work that the service has begun, and whose end it will not see. */
+  readonly unfinished: Set<string> = new Set()
+  readonly #computations: Array<readonly [Owner | undefined, Computation]> = []
+  readonly #undos: Array<Undo> = []
+  readonly #isolate: (() => Undo) | undefined
+  #endIsolation: Undo | undefined
   readonly #timers: Array<NodeTimer> = []
   readonly #marker = new Error("explore needs Node.js, with its usual handling of rejected Promises")
   #flushed: PromiseWithResolvers<void> | undefined
 
-  /** Runs `body` in a turn of its own, and then puts everything back. */
-  static async use<A>(body: (loop: EventLoop) => Promise<A>): Promise<A> {
+  private constructor(isolate: (() => Undo) | undefined) {
+    this.#isolate = isolate
+    this.#endIsolation = isolate?.()
+  }
+
+  /** Runs `body` in a turn of its own, and then puts everything back. `isolate` holds while no other code can run. */
+  static async use<A>(isolate: (() => Undo) | undefined, body: (loop: EventLoop) => Promise<A>): Promise<A> {
     demand(!("clock" in readGlobal("setTimeout")), "explore simulates the time itself: call useRealTimers() before it")
     demand(!("bun" in process.versions || "deno" in process.versions), "explore needs Node.js, not Bun or Deno")
-    await new Promise((resolve) => setImmediate(resolve))
-    const loop = new EventLoop()
+    do {
+      await Reflect.get(nodeRealm.process, currentRun)
+      await new Promise((resolve) => setImmediate(resolve))
+    } while (currentRun in nodeRealm.process)
+    const loop = new EventLoop(isolate)
+    const ended = Promise.withResolvers<void>()
     const hook = createHook({ init: (_id, type, _trigger, resource) => loop.#onResource(type, resource) }).enable()
     const nextTurn = setImmediate(() => loop.#flushed?.reject(loop.#marker))
-    const undos = [simulateGlobals(), loop.#takeRejections()]
     try {
+      loop.defer(ended.resolve, redefine(nodeRealm.process, currentRun, { value: ended.promise }))
+      loop.defer(...simulateGlobals(), ...adoptWebComputations(loop.waitFor), loop.#takeRejections())
+      syncImports()
       return await body(loop)
     } finally {
-      for (const undo of undos) undo()
+      for (const undo of loop.#undos.splice(0).reverse()) undo()
+      syncImports()
+      loop.#endIsolation?.()
       hook.disable()
       clearImmediate(nextTurn)
       for (const timer of loop.#timers) timer[Symbol.dispose]()
+    }
+  }
+
+  /** These are called at the end of the run, the last one first. */
+  defer(...undos: ReadonlyArray<Undo>): void {
+    this.#undos.push(...undos)
+  }
+
+  /** The next `flush` waits for this. */
+  readonly waitFor = (computation: Computation): void => {
+    this.hasRun = true
+    this.#computations.push([currentOwner.getStore(), computation])
+  }
+
+  /** Resolves when the user's code can do nothing more until simulated time passes. */
+  async flush(): Promise<void> {
+    await this.#drain()
+    for (let next; (next = this.#computations.shift()) !== undefined;) {
+      const [owner, computation] = next
+      const undos = this.#timers.map(silence)
+      this.#endIsolation?.()
+      const deliver = await computation
+      this.#endIsolation = this.#isolate?.()
+      for (const undo of undos) undo()
+      try {
+        deliver()
+      } catch (error) {
+        if (owner === undefined) throw error
+        owner.onUncaught(error)
+      }
+      await this.#drain()
     }
   }
 
@@ -67,7 +166,7 @@ export class EventLoop {
    * Resolves when no microtask and no `nextTick` is left. Node reports unhandled rejections at exactly that point, so
    * this makes one and waits for its report. Those of the service arrive with it.
    */
-  flush(): Promise<void> {
+  #drain(): Promise<void> {
     this.#flushed = Promise.withResolvers()
     void Promise.reject(this.#marker)
     return this.#flushed.promise
@@ -75,7 +174,7 @@ export class EventLoop {
 
   #takeRejections(): Undo {
     // Jest gives its tests a copy of `process`, which gets no events.
-    return intercept(runInThisContext("process"), "emit", {
+    return intercept(nodeRealm.process, "emit", {
       apply: (emit, self, args) => {
         const [event, error, origin] = args
         const owner = currentOwner.getStore()
@@ -83,18 +182,24 @@ export class EventLoop {
         const isRejection = event === "unhandledRejection" || origin === "unhandledRejection"
         if (!isRejection || (error !== this.#marker && owner === undefined)) return Reflect.apply(emit, self, args)
         if (error === this.#marker) this.#flushed?.resolve()
-        else if (event === "unhandledRejection") owner?.onUncaught(error)
+        else if (event === "unhandledRejection") owner?.onUncaught(error, origin)
         return true
       }
     })
   }
 
   #onResource(type: string, resource: object): void {
-    const isTimer = type === "Timeout" || type === "Immediate"
-    const owner = isTimer || realIo.has(type) ? currentOwner.getStore() : undefined
+    const owner = type === "PROMISE" ? undefined : currentOwner.getStore()
     if (owner === undefined) return
-    if (isTimer) this.#adopt(owner, resource as NodeTimer)
-    else owner.onRealIo(realIo.get(type)!)
+    if (type === "Timeout" || type === "Immediate") this.#adopt(owner, resource as NodeTimer)
+    else if (type === "ZLIB") adoptZlibHandle(resource)
+    else if (isCryptoJob(type)) adoptCryptoJob(resource, this.waitFor)
+    else if (realIo.has(type)) owner.onRealIo(realIo.get(type)!)
+    else if (endlessWork.has(type)) this.unfinished.add(endlessWork.get(type)!)
+    else if (addonWork.test(type)) this.unfinished.add(`the work of a native addon (${type})`)
+    if (type !== "FSREQCALLBACK") return
+    // It could end during a wait for a computation, or not, which would make the run depend on luck.
+    holdCallback(resource, "oncomplete", (done) => this.defer(() => void done.then((deliver) => deliver())))
   }
 
   #adopt(owner: Owner, timer: NodeTimer): void {

@@ -4,23 +4,24 @@ import { ExplorationFailed, type ExploreOptions, type ExploreReport, type Step }
 import { Counts } from "./Counts.ts"
 import { reportFailure } from "./Failure.ts"
 import type { Journal } from "./Journal.ts"
-import { readOptions, type Settings } from "./Options.ts"
+import { defaultSettleMs, readOptions, type Settings } from "./Options.ts"
 import { Planner } from "./Planner.ts"
+import { playAndProbe, screen } from "./Recovery.ts"
 import { type Plan, playRun, type Subject } from "./Run.ts"
 import { shrink } from "./Shrinking.ts"
 import type { Api } from "./Test.ts"
 
-export { isProgrammingError } from "../service/Errors.ts"
+export { checkNames, demand } from "../service/Arguments.ts"
+export { findDecodeFailures, isOutage, isProgrammingError } from "../service/Errors.ts"
+export { currentOwner, intercept, nodeRealm, realms, redefine, syncImports, type Undo } from "./Globals.ts"
+export type { ServiceProcess } from "./ServiceProcess.ts"
 export type { Api }
-
-/** Time for the service's own timers and TTLs of up to a minute. */
-const defaultSettleMs = 70_000
 
 /** Idle time costs most of a run, so only one run in this many has it, until `verify` turns out to need it. */
 const settleEvery = 7
 
 const replay = (subject: Subject, steps: ReadonlyArray<Step>): Promise<Journal> =>
-  playRun(subject, () => steps, subject.settings.settleMs ?? defaultSettleMs)
+  playAndProbe(subject, () => steps, subject.settings.settleMs ?? defaultSettleMs)
 
 /** A failure with more steps than this, or with several faults, has probably taken a detour. */
 const fewSteps = 5
@@ -32,8 +33,9 @@ const simplify = async (subject: Subject, failed: Journal): Promise<Journal> => 
   // A failure during the steps does not need the time after them.
   const lastAt = Math.max(...failed.steps.map((step) => step.at + ("ms" in step ? step.ms : 0)))
   const isEarly = failed.finding?.reason === "model" || failed.happenings.at(-1)!.at <= lastAt
+  const settleMs = settings.settleMs ?? (isEarly ? 0 : defaultSettleMs)
   const play = (plan: Plan): Promise<Journal> =>
-    playRun(subject, plan, settings.settleMs ?? (isEarly ? 0 : defaultSettleMs))
+    failed.rounds.length > 0 ? playAndProbe(subject, plan, settleMs) : playRun(subject, plan, settleMs, "never")
   const shrinkRun = (journal: Journal): Promise<Journal> => shrink(journal, (steps) => play(() => steps))
   let best = await shrinkRun(failed)
   const actions = [...new Set(best.calls.map(({ action }) => action))]
@@ -45,7 +47,7 @@ const simplify = async (subject: Subject, failed: Journal): Promise<Journal> => 
     run++
   ) {
     const journal = await play((outline) => planner.draw(run, { ...outline, actions }))
-    if (journal.finding === null) planner.targets.learn(journal)
+    if (journal.finding === null) planner.learn(journal)
     if (!journal.failsLike(failed)) continue
     shrinks--
     const other = await shrinkRun(journal)
@@ -101,17 +103,18 @@ export const runExploration = async (
       return settings.steps ?? planner.draw(run, outline)
     }
     const isShort = !needsTime && run % settleEvery !== 0
-    let journal = await playRun(subject, plan, isShort ? 0 : settings.settleMs ?? defaultSettleMs)
-    if (journal.finding !== null && isShort && journal.hasBegunVerify) {
+    let journal = await screen(subject, plan, isShort ? 0 : settings.settleMs ?? defaultSettleMs)
+    if (journal.finding !== null && isShort && journal.rounds.length > 0) journal = await replay(subject, journal.steps)
+    else if (journal.finding !== null && isShort && journal.hasBegunVerify) {
       const { steps } = journal
-      const again = await playRun(subject, () => steps, 0)
+      const again = await playRun(subject, () => steps, 0, "never")
       if (!again.failsLike(journal)) throw await explain(subject, journal, again, run)
       needsTime = true
       journal = await replay(subject, steps)
     }
     if (journal.finding !== null) throw await explain(subject, journal, await replay(subject, journal.steps), run)
     counts.add(journal)
-    planner.targets.learn(journal)
+    planner.learn(journal)
   }
   checkReached(settings, counts)
   return counts.toReport(settings.seed)

@@ -6,7 +6,7 @@ import { pathToFileURL } from "node:url"
 import { describeError } from "../service/Errors.ts"
 import { toLine } from "../service/Texts.ts"
 import { hashText } from "../world/Prng.ts"
-import { ExplorationFailed, type Step } from "./Contract.ts"
+import { ExplorationFailed } from "./Contract.ts"
 import type { Journal } from "./Journal.ts"
 import type { Settings } from "./Options.ts"
 import { drawPage } from "./Page.ts"
@@ -16,9 +16,10 @@ const showFields = (fields: object): string =>
   Object.entries(fields).filter(([, value]) => value !== undefined)
     .map(([name, value]) => `${name}: ${JSON.stringify(value)}`).join(", ")
 
-const showOptions = ({ nodes: { length }, seed, settleMs }: Settings, steps: ReadonlyArray<Step>): string => {
+const showOptions = ({ nodes: { length }, seed, settleMs }: Settings, { rounds, steps }: Journal): string => {
+  const recovery = rounds.length > 0 || undefined
   const list = steps.map((step) => `\n  { ${showFields(step)} }`).join(",")
-  return `{ ${showFields({ seed, nodes: length === 3 ? undefined : length, settleMs })}, steps: [${list}\n] }`
+  return `{ ${showFields({ seed, nodes: length === 3 ? undefined : length, settleMs, recovery })}, steps: [${list}\n] }`
 }
 
 /** A report that cannot be written must not hide the failure. */
@@ -49,7 +50,7 @@ export const reportFailure = (
   const { finding, steps } = journal
   const { cause, message, reason } = finding!
   const title = repeats ? message : `a failure does not repeat: ${message}`
-  const options = showOptions(settings, steps)
+  const options = showOptions(settings, journal)
   const [reportFile, remark] = savePage(settings, drawPage(journal, settings.nodes, { title, origin, options }))
   const advice = repeats ? "To repeat it, pass these options to explore:" : unrepeatable
   return new ExplorationFailed(

@@ -9,9 +9,13 @@ import type { ExploreOptions, Fault, Step } from "./Contract.ts"
 export interface Settings extends Pick<ExploreOptions, "steps" | "settleMs" | "reportDir" | "signal"> {
   readonly runs: number
   readonly seed: number
+  readonly recovery: boolean
   readonly nodes: ReadonlyArray<string>
   readonly faults: ReadonlyArray<Fault>
 }
+
+/** Time for the service's own timers and TTLs of up to a minute. */
+export const defaultSettleMs = 70_000
 
 /** Every heartbeat is simulated, so a day already takes about a minute. */
 const longestMs = 86_400_000
@@ -42,10 +46,22 @@ const checkStep = (step: Step, index: number, nodes: ReadonlyArray<string>): Ste
 }
 
 export const readOptions = (options: ExploreOptions = {}): Settings => {
-  checkNames("the options", options, ["runs", "seed", "steps", "nodes", "faults", "settleMs", "reportDir", "signal"])
+  checkNames("the options", options, [
+    "runs",
+    "seed",
+    "steps",
+    "nodes",
+    "faults",
+    "settleMs",
+    "recovery",
+    "reportDir",
+    "signal"
+  ])
   const allFaults = Object.keys(faultTexts) as ReadonlyArray<Fault>
   const { faults = allFaults.filter((fault) => fault !== "skew"), nodes: size = 3, runs = 100, steps } = options
   const { reportDir, seed = steps === undefined ? randomInt(1_000_000_000) : 1, settleMs, signal } = options
+  const { recovery = steps === undefined } = options
+  demand(typeof recovery === "boolean", "recovery must be true or false")
   checkCount("runs", runs, 1)
   checkCount("seed", seed, 0)
   checkCount("nodes", size, 1, 7)
@@ -57,5 +73,15 @@ export const readOptions = (options: ExploreOptions = {}): Settings => {
   demand(signal === undefined || Predicate.hasProperty(signal, "throwIfAborted"), "signal must be an AbortSignal")
   const nodes = Array.from({ length: size }, (_, i) => `n${i + 1}`)
   const checked = steps?.map((step, i) => checkStep(step, i, nodes))
-  return { runs: steps === undefined ? runs : 1, seed, nodes, faults, steps: checked, settleMs, reportDir, signal }
+  return {
+    runs: steps === undefined ? runs : 1,
+    seed,
+    nodes,
+    faults,
+    steps: checked,
+    settleMs,
+    recovery,
+    reportDir,
+    signal
+  }
 }

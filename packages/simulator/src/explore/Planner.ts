@@ -1,14 +1,17 @@
 /**
- * Draws the steps of each run. There are four kinds of runs:
+ * Draws the steps of each run. There are six kinds of runs:
  *
  *     calm    each action in turn, without faults
  *     race    bursts of calls on all nodes, without faults
  *     aimed   one more fault at a place that an earlier run has reached, while other nodes go on
+ *     final   the same without later calls, which could repair the damage before `verify` or a probe sees it
+ *     rollout the nodes restart in turn with a program's next version, and all get calls in between
  *     storm   bursts of calls, and several faults at random times
  */
 import { pastLeaseMs, pastTimeoutMs } from "../service/Faults.ts"
 import { makePrng, type Prng } from "../world/Prng.ts"
 import type { CallStep, Step } from "./Contract.ts"
+import type { Journal } from "./Journal.ts"
 import type { Settings } from "./Options.ts"
 import { type Blow, type Route, Targets } from "./Targets.ts"
 
@@ -24,15 +27,28 @@ const firstCallMs = 1000
 /** The cluster has a new leader after this time. */
 const failoverMs = 3000
 
+const toFaultStep = ({ at, node, ...when }: Route["trigger"], blow: Blow): Step => ({
+  at,
+  ...(node !== undefined && { node }),
+  ...blow,
+  ...when
+})
+
 export class Planner {
-  readonly targets: Targets
+  readonly #targets: Targets
   readonly #settings: Settings
   readonly #random: Prng
+  #versions: number = 1
 
   constructor(settings: Settings) {
     this.#settings = settings
     this.#random = makePrng(settings.seed).fork("steps")
-    this.targets = new Targets(this.#random)
+    this.#targets = new Targets(this.#random)
+  }
+
+  learn(journal: Journal): void {
+    this.#targets.learn(journal)
+    this.#versions = journal.versions
   }
 
   /** `run` counts from 0. */
@@ -46,9 +62,15 @@ export class Planner {
   #drawKind(run: number, outline: Outline): ReadonlyArray<Step> {
     const { actions } = outline
     if (run === 0) return this.#callInTurn([...actions, ...actions], firstCallMs)
+    if (this.#versions > 1 && run % 8 === 1) return this.#drawRollout(actions)
     if (run < 3 || run % 8 === 0 || this.#settings.faults.length === 0) return this.#drawBursts(actions, 0)
+    const isJudgedAtEnd = outline.hasVerify || this.#settings.recovery
+    const final = isJudgedAtEnd && run > 8 && run % 2 === 1
+      ? this.#targets.chooseFinal(this.#settings.faults)
+      : undefined
+    if (final?.blow !== undefined) return [...final.route.steps, toFaultStep(final.route.trigger, final.blow)]
     // Storms begin late, because a bug that an aimed fault finds has a simpler story.
-    const target = run > 16 && run % 8 === 4 ? undefined : this.targets.choose()
+    const target = run > 16 && run % 8 === 4 ? undefined : this.#targets.choose()
     return target === undefined ? this.#drawBursts(actions, 0.6) : this.#aim(outline, target.route, target.blow)
   }
 
@@ -63,6 +85,19 @@ export class Planner {
   #drawBlow(): Blow {
     const ms = this.#random.pick([500, 2000, pastTimeoutMs, pastTimeoutMs, 20_000, pastLeaseMs, 75_000])
     return { fault: this.#random.pick(this.#settings.faults), ms }
+  }
+
+  #drawRollout(actions: Actions): ReadonlyArray<Step> {
+    const random = this.#random
+    const { nodes } = this.#settings
+    const steps: Array<Step> = [...this.#callInTurn(actions, firstCallMs)]
+    for (const node of Array.from({ length: this.#versions - 1 }, () => random.shuffle(nodes)).flat()) {
+      const at = steps.at(-1)!.at + 200
+      const calls = random.shuffle(nodes.flatMap((each) => actions.map((call) => ({ node: each, call }))))
+      steps.push({ at, node, fault: "restart", ms: 500 })
+      steps.push(...calls.map((call, i) => ({ at: at + failoverMs + 200 * i, ...call })))
+    }
+    return steps
   }
 
   #drawBursts(actions: Actions, faultChance: number): ReadonlyArray<Step> {
@@ -109,12 +144,11 @@ export class Planner {
       ...maybe(0.4, this.#callInTurn(drawSome(), Math.max(begin, end - 1000), [moment.node])),
       ...maybe(0.15, [-20, 10].map((ms) => this.#call(Math.round(moment.at) + blow.ms + ms, same, others)))
     ]
-    const { at, node, ...when } = trigger
     return [
       ...steps,
-      { at, ...(node !== undefined && { node }), ...blow, ...when },
+      toFaultStep(trigger, blow),
       // Later calls can repair the damage before `verify` sees it, so some runs have none.
-      ...maybe(hasVerify ? 0.85 : 1, [
+      ...maybe(hasVerify ? blow.fault === "crash" ? 0.5 : 0.85 : 1, [
         ...meanwhile,
         ...maybe(
           hasVerify ? 0.6 : 1,

@@ -2,9 +2,10 @@
 import { awaitReady, DistKv } from "@distkv/core"
 import { SlipObserver } from "@distkv/core/internal/simulator"
 import { Cause, Context, Effect, Exit, type Fiber, Random, Scheduler, Scope } from "effect"
-import { describeBriefly, describeError, findBugs, isOutage } from "../service/Errors.ts"
+import { describeBriefly, describeError, findBugs, findDecodeFailures, isOutage } from "../service/Errors.ts"
 import type { Moments } from "../service/Moments.ts"
 import { makeObservedContext, type RunningJob } from "../service/Observation.ts"
+import type { ShowStored } from "../service/Texts.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimHost } from "../world/SimHost.ts"
 import type { SimNode } from "../world/SimNode.ts"
@@ -21,6 +22,9 @@ export interface ProcessParts {
   readonly moments: Moments
   readonly jobs: Set<RunningJob>
   readonly drawRandom: () => Prng
+  readonly showStored: ShowStored
+  /** Describes each use of a store by another process than its own. */
+  readonly sharedStores: Set<string>
   /** The process ends by itself, and its platform starts another. */
   readonly onExit: (node: string, why: string) => void
 }
@@ -38,7 +42,9 @@ export const endlessLoop: Finding = {
 }
 
 export const toIoFinding = (what: string): Finding => {
-  const message = `the service uses real I/O (${what}), which cannot be simulated: pass it a fake instead`
+  const message = `the service uses real I/O (${what}), which cannot be simulated: pass it a fake instead. ` +
+    "Timers, crypto, zlib and synchronous file calls work. With program(url, { fetch }), open, connect and listen " +
+    "work too, and outgoing requests get your fake."
   return { reason: "io", message, place: "", cause: new Error("the real I/O began here") }
 }
 
@@ -47,21 +53,26 @@ export class ServiceProcess implements Owner {
   readonly drawRandom: () => Prng
   /** The calls and bodies in progress. */
   readonly open: Set<Happening> = new Set()
+  /** The number of earlier processes on its node. */
+  readonly restarts: number
+  readonly parts: ProcessParts
+  /** Offers an error to a program's own listeners for uncaught ones. True if there are any. */
+  catchError: ((error: unknown, promise: unknown) => boolean) | undefined
   #state: "starting" | "serving" | "stopping" | "over" = "starting"
   #service: unknown
   /** The number of faults that block it, and the tasks that wait for their end. */
   #blocks = 0
   readonly #blocked: Array<() => void> = []
-  readonly #parts: ProcessParts
   readonly #node: SimNode
   readonly #scope = Scope.makeUnsafe()
   readonly #context: Context.Context<DistKv>
 
-  constructor(parts: ProcessParts, node: SimNode) {
-    const { api: { isDefect, isFiberDefect }, drawRandom, jobs, journal, moments } = parts
+  constructor(parts: ProcessParts, node: SimNode, restarts: number) {
+    const { api: { isDefect, isFiberDefect }, drawRandom, jobs, journal, moments, showStored } = parts
     const host = this.host = node.host!
     this.drawRandom = drawRandom
-    this.#parts = parts
+    this.parts = parts
+    this.restarts = restarts
     this.#node = node
     const observed = makeObservedContext({
       host,
@@ -70,7 +81,12 @@ export class ServiceProcess implements Owner {
       isDefect,
       isFiberDefect,
       onBug: (error) => journal.fail(node.id, toFinding("defect", "", error)),
-      tell: (kind, text) => this.end.bind(this, this.begin(kind, text))
+      onAttempt: (queue, exit) => this.#countAttempt(queue, exit),
+      showStored,
+      tell: (kind, text) => {
+        this.#noteCaller()
+        return this.end.bind(this, this.begin(kind, text))
+      }
     }, Context.get(node.services!, DistKv))
     this.#context = Context.merge(host.context, observed).pipe(
       Context.add(Scheduler.Scheduler, this.#makeScheduler()),
@@ -104,21 +120,21 @@ export class ServiceProcess implements Owner {
     else if (!this.isOver) task()
   }
 
-  begin(kind: Happening["kind"], text: string): Happening {
-    const happening = this.#parts.journal.begin(kind, this.#node.id, text)
+  begin(kind: Happening["kind"], text: string | (() => string)): Happening {
+    const happening = this.parts.journal.begin(kind, this.#node.id, text)
     this.open.add(happening)
     return happening
   }
 
   end(happening: Happening, text: string, isOk: boolean): void {
     this.open.delete(happening)
-    this.#parts.journal.end(happening, text, isOk)
+    this.parts.journal.end(happening, text, isOk)
   }
 
   start(service: unknown, onServing: () => void): void {
     const start = Effect.andThen(
       awaitReady(),
-      Scope.provide(this.#parts.api.start(service, this.#node.id), this.#scope)
+      Scope.provide(this.parts.api.start("service", service, this.#node.id), this.#scope)
     )
     this.#fork(start).addObserver((exit) => {
       if (this.#state !== "starting") return
@@ -131,9 +147,18 @@ export class ServiceProcess implements Owner {
     })
   }
 
+  /** Runs the test's `setup` in place of a service, and ends with it. */
+  setUp(setup: unknown): void {
+    const { api, journal } = this.parts
+    this.#fork(Effect.scoped(api.start("setup", setup, this.#node.id))).addObserver((exit) => {
+      if (Exit.isFailure(exit)) journal.fail(null, toFinding("defect", "setup has failed: ", Cause.squash(exit.cause)))
+      this.halt()
+    })
+  }
+
   /** `onExit` is not called if the process ends first. */
   call(name: string, body: (service: unknown) => unknown, onExit: (exit: Exit.Exit<unknown, unknown>) => void): void {
-    const call = this.#parts.api.call(name, () => body(this.#service))
+    const call = this.parts.api.call(name, () => body(this.#service))
     this.#fork(Effect.onExit(call, (exit) => Effect.sync(() => onExit(exit))))
   }
 
@@ -143,10 +168,7 @@ export class ServiceProcess implements Owner {
     const { host } = this
     this.#state = "stopping"
     host.world.after(gracePeriodMs, () => host.isDead || this.#node.crash())
-    this.#fork(Scope.close(this.#scope, Exit.void)).addObserver(() => {
-      this.halt()
-      host.after(0, () => this.#node.close())
-    })
+    this.#fork(Scope.close(this.#scope, Exit.void)).addObserver(() => this.exit("it has shut down"))
   }
 
   /** None of its code runs after this. */
@@ -155,27 +177,59 @@ export class ServiceProcess implements Owner {
     for (const happening of this.open) this.end(happening, "", false)
   }
 
-  onUncaught(error: unknown): void {
+  onUncaught(error: unknown, promise?: unknown): void {
     if (this.isOver) return
+    if (this.#listBugs(Cause.die(error)).length === 0 && this.catchError?.(error, promise) === true) return
     if (isOutage(error)) this.#exit(`nothing has caught ${describeBriefly(Cause.fail(error))}`)
-    else this.#parts.journal.fail(this.#node.id, toFinding("defect", "nothing has caught ", error))
+    else this.parts.journal.fail(this.#node.id, toFinding("defect", "nothing has caught ", error))
   }
 
   onRealIo(what: string): void {
-    this.#parts.journal.fail(this.#node.id, toIoFinding(what))
+    this.parts.journal.fail(this.#node.id, toIoFinding(what))
+  }
+
+  /** Ends the process at its own wish. That completes a graceful shutdown, and is like a crash otherwise. */
+  exit(why: string): void {
+    if (this.isOver) return
+    if (this.#state !== "stopping") return this.#exit(why)
+    this.halt()
+    this.host.after(0, () => this.#node.close())
+  }
+
+  reportBug(prefix: string, error: unknown): void {
+    this.parts.journal.fail(this.#node.id, toFinding("defect", prefix, error))
+  }
+
+  #listBugs(cause: Cause.Cause<unknown>): ReadonlyArray<unknown> {
+    return [...findBugs(cause, this.parts.api.isDefect), ...findDecodeFailures(cause)]
+  }
+
+  #countAttempt(queue: string, exit: Exit.Exit<unknown, unknown>): void {
+    const { attempts, isMuted } = this.parts.journal
+    if (isMuted || this.isOver) return
+    if (Exit.isSuccess(exit)) return void attempts.push({ queue })
+    attempts.push({ queue, failure: { error: Cause.squash(exit.cause) } })
+    for (const bug of findDecodeFailures(exit.cause)) this.reportBug("", bug)
+  }
+
+  /** A call of another process gets no answer once this one has ended, which would look like a deadlock. */
+  #noteCaller(): void {
+    const caller = currentOwner.getStore()
+    if (caller === this || !(caller instanceof ServiceProcess)) return
+    const owner = caller.host.label === this.host.label ? "an earlier process" : this.host.label
+    caller.parts.sharedStores.add(`${caller.host.label} uses the store of ${owner}`)
   }
 
   #exit(why: string): void {
     this.halt()
-    this.host.after(0, () => this.#parts.onExit(this.#node.id, why))
+    this.host.after(0, () => this.parts.onExit(this.#node.id, why))
   }
 
   #fork<A, E>(effect: Effect.Effect<A, E, DistKv>): Fiber.Fiber<A, E> {
-    const { api, journal } = this.#parts
     const fiber = currentOwner.run(this, () => Effect.runForkWith(this.#context)(effect))
     fiber.addObserver((exit) => {
       if (Exit.isSuccess(exit)) return
-      for (const bug of findBugs(exit.cause, api.isDefect)) journal.fail(this.#node.id, toFinding("defect", "", bug))
+      for (const bug of this.#listBugs(exit.cause)) this.reportBug("", bug)
     })
     return fiber
   }
@@ -183,7 +237,7 @@ export class ServiceProcess implements Owner {
   /** A fake that all nodes share can wake a fiber of a frozen or crashed node. So each operation checks for that. */
   #makeScheduler(): Scheduler.Scheduler {
     const { host, host: { world } } = this
-    const { journal, loop } = this.#parts
+    const { journal, loop } = this.parts
     const dispatcher: Scheduler.SchedulerDispatcher = {
       scheduleTask: (task) => world.schedule(host, () => this.runTask(task)),
       flush: () => world.drain()
@@ -191,6 +245,7 @@ export class ServiceProcess implements Owner {
     let [since, operations] = [0, 0]
     const shouldYield: Scheduler.Scheduler["shouldYield"] = (fiber) => {
       loop.hasRun = true
+      if (this.isOver) this.#noteCaller()
       if (world.now > since + 1000) [since, operations] = [world.now, 0]
       if (++operations === maxOperations) {
         journal.fail(host.label, endlessLoop)

@@ -33,6 +33,13 @@ interface Target extends Place {
   tries: number
 }
 
+/** A fault at a place. */
+export interface Aim {
+  readonly route: Route
+  /** Undefined stands for a random one. */
+  readonly blow: Blow | undefined
+}
+
 const maxTargets = 400
 const maxRoutes = 8
 const maxRouteSteps = 12
@@ -52,6 +59,12 @@ const listBlows = (when: Moment): ReadonlyArray<Blow | undefined> => {
   // What the service knows is outdated when it acts, or it gets no further.
   if (when.startsWith("before")) return [freeze, block, crash, freeze, cut, undefined, freeze, block, longCut]
   return [crash, block, freeze, undefined, longCut, block]
+}
+
+/** The fault that is tried once at a place without later calls: work stays half done, or a read fails. */
+const findFinalBlow = (when: Moment): Blow | undefined => {
+  if (writes.some((name) => when === `after ${name}`)) return { fault: "crash", ms: 2000 }
+  return /^before (get|list)/.test(when) ? { fault: "isolate", ms: pastTimeoutMs } : undefined
 }
 
 /** Bugs gather around writes and the outside world. Before an action has done anything, little can go wrong. */
@@ -81,6 +94,7 @@ const makeRoute = (journal: Journal, index: number, steps: ReadonlyArray<Step>, 
 
 export class Targets {
   readonly #targets = new Map<string, Target>()
+  readonly #finalAims: Array<Aim & { readonly blow: Blow }> = []
   readonly #random: Prng
 
   constructor(random: Prng) {
@@ -117,7 +131,7 @@ export class Targets {
   }
 
   /** The place that has been tried least for its weight, and its next fault. */
-  choose(): { readonly route: Route; readonly blow: Blow | undefined } | undefined {
+  choose(): Aim | undefined {
     const all = this.#random.shuffle(this.#targets.values())
     const rank = ({ tries, weight }: Target): number => (tries + 0.5) / weight
     const [target] = all.sort((a, b) => rank(a) - rank(b))
@@ -127,10 +141,21 @@ export class Targets {
     return { route, blow: blows[target.tries++ % blows.length] }
   }
 
+  /** The next place that has not had its final fault. Crashes come first. */
+  chooseFinal(faults: ReadonlyArray<Fault>): Aim | undefined {
+    const allowed = this.#finalAims.filter(({ blow }) => faults.includes(blow.fault))
+    const aim = allowed.find(({ blow }) => blow.fault === "crash") ?? allowed[0]
+    if (aim !== undefined) this.#finalAims.splice(this.#finalAims.indexOf(aim), 1)
+    return aim
+  }
+
   #add(key: string, { depth, weight }: Place, route: () => Route): void {
     const known = this.#targets.get(key)
     if (known === undefined ? this.#targets.size < maxTargets : depth < known.depth) {
-      this.#targets.set(key, { routes: [route()], depth, weight, tries: 0 })
+      const first = route()
+      this.#targets.set(key, { routes: [first], depth, weight, tries: 0 })
+      const blow = findFinalBlow(first.moment.when)
+      if (blow !== undefined && (depth === 0 || blow.fault === "crash")) this.#finalAims.push({ route: first, blow })
     } else if (known?.depth === depth) {
       const { routes } = known
       routes[routes.length < maxRoutes ? routes.length : this.#random.int(0, maxRoutes - 1)] = route()

@@ -20,6 +20,8 @@ export interface ServiceTest<
   readonly service:
     | Effect.Effect<Service, unknown, DistKv | Scope.Scope>
     | ((kv: DistKv["Service"], node: string) => Effect.Effect<Service, unknown, DistKv | Scope.Scope>)
+  /** Writes the first data. It runs once for each run, before any service starts. */
+  readonly setup?: ((kv: DistKv["Service"]) => Effect.Effect<unknown, unknown, DistKv | Scope.Scope>) | undefined
   /** What clients do. `n` is a positive whole number that is unique in a run. */
   readonly actions:
     & Readonly<Record<Action, unknown>>
@@ -45,10 +47,11 @@ const serviceRule = "service must be an Effect, or return one. For a Layer, writ
 
 const effectApi: Api = {
   checkService: (service) => Effect.isEffect(service) || typeof service === "function" ? null : serviceRule,
-  start: (service, node) =>
+  start: (name, service, node) =>
     DistKv.use((kv) => {
       const made: unknown = !Effect.isEffect(service) && typeof service === "function" ? service(kv, node) : service
-      return Effect.isEffect(made) ? made as ReturnType<Api["start"]> : Effect.die(new TypeError(serviceRule))
+      const rule = name === "service" ? serviceRule : `${name} must return an Effect`
+      return Effect.isEffect(made) ? made as ReturnType<Api["start"]> : Effect.die(new TypeError(rule))
     }),
   call: (name, body) =>
     Effect.suspend(() => {

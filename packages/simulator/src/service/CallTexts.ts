@@ -2,7 +2,7 @@
 import type { DistKv, Entry, Op, Txn, WatchEvent } from "@distkv/core"
 import { type Effect, Option } from "effect"
 import type { Activity } from "../explore/Contract.ts"
-import { showStored, showValue } from "./Texts.ts"
+import { type ShowStored, showValue } from "./Texts.ts"
 
 export interface CallText<A> {
   readonly activity: Activity
@@ -33,28 +33,31 @@ const showOptions = (options: object | undefined): string => {
   return given.length === 0 ? "" : ` ${showValue(Object.fromEntries(given))}`
 }
 
-const showEntry = (entry: Entry | null): string => entry === null ? "nothing" : showStored(entry.value)
+const showEntry = (show: ShowStored) => (entry: Entry | null): string =>
+  entry === null ? "nothing" : show(entry.key, entry.value)
 
-export const showEvent = (event: WatchEvent): string =>
-  event._tag === "Put" ? `${event.entry.key} = ${showEntry(event.entry)}` : `${event.key} is gone`
+export const showEvent = (show: ShowStored) => (event: WatchEvent): string =>
+  event._tag === "Put" ? `${event.entry.key} = ${showEntry(show)(event.entry)}` : `${event.key} is gone`
 
-const describeOp = (op: Op): ReadonlyArray<readonly [subject: string, text: string]> => {
+const describeOp = (show: ShowStored) => (op: Op): ReadonlyArray<readonly [subject: string, text: string]> => {
   const [name, range] = Object.entries(op)[0] as [string, Range]
   const key = nameRange(range)
   if (!("set" in op)) return isBookkeeping(key) ? [] : [[key, `${name} ${key}`]]
-  const value = showStored(op.set.value)
+  const value = show(key, op.set.value)
   const queue = /^(queue\/(?!cron%2F)[^/]+)\/element\//.exec(key)?.[1]
-  if (queue !== undefined && value.startsWith("{")) return [[queue, `add a job to ${nameQueue(queue)}`]]
+  if (queue !== undefined && /^[{…]/.test(value)) return [[queue, `add a job to ${nameQueue(queue)}`]]
   return isBookkeeping(key) ? [] : [[key, "increment" in op.set ? `increment ${key}` : `set ${key} = ${value}`]]
 }
 
-const describeTxn = (txn: Txn): CallText<{ readonly succeeded: boolean }> | null => {
-  const ops = (txn.then?.length ? txn.then : txn.else ?? []).flatMap(describeOp)
+export const guardFailed = "a guard has failed"
+
+const describeTxn = (show: ShowStored) => (txn: Txn): CallText<{ readonly succeeded: boolean }> | null => {
+  const ops = (txn.then?.length ? txn.then : txn.else ?? []).flatMap(describeOp(show))
   return ops[0] === undefined ? null : {
     activity: "txn",
     subject: ops[0][0],
     text: `txn: ${ops.map(([, text]) => text).join(", ")}`,
-    showResult: ({ succeeded }) => succeeded ? "ok" : "a guard has failed"
+    showResult: ({ succeeded }) => succeeded ? "ok" : guardFailed
   }
 }
 
@@ -70,21 +73,28 @@ type Service = DistKv["Service"]
 type Described = Extract<Activity, Exclude<keyof Service, "watch">>
 
 /** Each gives null for a call that is none of the user's own. */
-export const callTexts: {
+type CallTexts = {
   readonly [Name in Described]: (
     ...args: Parameters<Service[Name]>
   ) => CallText<Effect.Success<ReturnType<Service[Name]>>> | null
-} = {
-  get: (key, options) => describe("get", key, showOptions(options), showEntry),
+}
+
+export const makeCallTexts = (show: ShowStored): CallTexts => ({
+  get: (key, options) => describe("get", key, showOptions(options), showEntry(show)),
   getMany: (keys, options) =>
-    describe("getMany", keys.join(", "), showOptions(options), ({ entries }) => entries.map(showEntry).join(", ")),
+    describe(
+      "getMany",
+      keys.join(", "),
+      showOptions(options),
+      ({ entries }) => entries.map(showEntry(show)).join(", ")
+    ),
   list: (range) => describe("list", nameRange(range), "", ({ entries }) => showValue(entries.map(({ key }) => key))),
-  set: (key, value, options) => describe("set", key, ` = ${showStored(value)}${showOptions(options)}`),
-  setMany: (entries) => describe("setMany", entries.map(([key, value]) => `${key} = ${showStored(value)}`).join(", ")),
+  set: (key, value, options) => describe("set", key, ` = ${show(key, value)}${showOptions(options)}`),
+  setMany: (entries) => describe("setMany", entries.map(([key, value]) => `${key} = ${show(key, value)}`).join(", ")),
   delete: (key, options) => describe("delete", key, showOptions(options)),
   deleteRange: (range) => describe("deleteRange", nameRange(range)),
   modify: (key) => describe("modify", key),
-  txn: describeTxn,
+  txn: describeTxn(show),
   lock: (name) => describe("lock", name),
   tryLock: (name) => describe("tryLock", name, "", (lock) => Option.isSome(lock) ? "ok" : "taken")
-}
+})

@@ -57,6 +57,10 @@ export const findBugs = (cause: Cause.Cause<unknown>, isDefect: (defect: unknown
     return Cause.isDieReason(reason) && isDefect(error) ? [error] : listCauses(error).filter(isAssertion)
   })
 
+/** No fault explains a stored value that the service cannot read, and no retry helps. */
+export const findDecodeFailures = (cause: Cause.Cause<unknown>): ReadonlyArray<unknown> =>
+  listCauses(Cause.squash(cause)).filter((error) => nameError(error) === "DecodeFailed")
+
 export const describeError = (error: unknown): string =>
   [nameError(error), readText(error, "message")].filter(Boolean).join(": ") || showValue(error)
 

@@ -15,6 +15,7 @@ import { Faults, pastLeaseMs } from "./Faults.ts"
 import { Moments } from "./Moments.ts"
 import { makeObservedContext, type RunningJob, writes } from "./Observation.ts"
 import { awaitSettled, patienceMs } from "./Settling.ts"
+import { makeShowStored } from "./Texts.ts"
 
 const longFaults: Partial<Record<FaultClass, Fault>> = { pause: "freeze", crash: "crash", isolate: "isolate" }
 
@@ -96,6 +97,7 @@ export class LoadedRun<Id, Service> {
         // A parent may catch the defect of its fiber, and such programs have always passed.
         isFiberDefect: () => false,
         onBug: (error) => this.#violate(nodeId, Cause.die(error)),
+        showStored: makeShowStored(),
         tell: () => (_, isOk) => void (this.#hasUsedStore ||= isOk && this.#calls.size > 0)
       }, kv)
       while (true) {

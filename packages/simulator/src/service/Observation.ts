@@ -5,6 +5,7 @@ import {
   HandlerObserver,
   type ObserveHandler,
   storeCalls,
+  TransactionObserver,
   withNodeCalls,
   withSlipChecks
 } from "@distkv/core/internal/simulator"
@@ -12,10 +13,11 @@ import { Context, Effect, Exit, Metric, Result, Stream } from "effect"
 import { types } from "node:util"
 import type { Activity } from "../explore/Contract.ts"
 import type { SimHost } from "../world/SimHost.ts"
-import { type CallText, callTexts, isBookkeeping, nameQueue, nameRange, showEvent } from "./CallTexts.ts"
+import { type CallText, isBookkeeping, makeCallTexts, nameQueue, nameRange, showEvent } from "./CallTexts.ts"
 import { describeBriefly, findBugs } from "./Errors.ts"
 import type { Moments } from "./Moments.ts"
-import { showValue } from "./Texts.ts"
+import { type ShowStored, showValue } from "./Texts.ts"
+import { observeTransactions, type Tell, TransactionPart } from "./TransactionTexts.ts"
 
 export const writes: ReadonlyArray<Activity> = ["set", "setMany", "delete", "deleteRange", "modify", "txn"]
 export const activities: ReadonlyArray<Activity> = [
@@ -45,8 +47,10 @@ export interface Observer {
   readonly isDefect: (defect: unknown) => boolean
   readonly isFiberDefect: (defect: unknown) => boolean
   readonly onBug: (error: unknown) => void
-  /** Tells that something begins. Its result tells the end. */
-  readonly tell: (kind: "store" | "work", text: string) => (result: string, isOk: boolean) => void
+  /** Called at the end of each attempt of a job. */
+  readonly onAttempt?: (queue: string, exit: Exit.Exit<unknown, unknown>) => void
+  readonly tell: Tell
+  readonly showStored: ShowStored
 }
 
 type Service = DistKv["Service"]
@@ -59,9 +63,9 @@ const observe = <A, E, R>(
 ): Effect.Effect<A, E, R> => {
   const before = moments.pass(host, `before ${activity}`, subject)
   const after = moments.pass(host, `after ${activity}`, subject)
-  const told = Effect.suspend(() => {
+  const told = Effect.withFiber((fiber) => {
     if (writes.includes(activity)) moments.note(host, `during ${activity}`, subject)
-    const end = tell(kind, text)
+    const end = fiber.getRef(TransactionPart)?.(text) ?? tell(kind, text)
     // A body has its lock or job before it begins, so the story tells that before the fault.
     return Effect.onExit(kind === "work" ? Effect.andThen(before, effect) : effect, (exit) => {
       const remark = writes.includes(activity) && Exit.hasInterrupts(exit) ? ", but may still be applied" : ""
@@ -91,8 +95,10 @@ type AnyCall<A> = (...args: ReadonlyArray<unknown>) => A
 
 const observeCalls = (observer: Observer, kv: Service): object =>
   Object.fromEntries(
-    Object.entries(callTexts).map(([name, describe]) => [name, (...args: ReadonlyArray<unknown>) => {
-      const call = (kv[name as keyof typeof callTexts] as AnyCall<Effect.Effect<unknown>>)(...args)
+    Object.entries(makeCallTexts(observer.showStored)).map((
+      [name, describe]
+    ) => [name, (...args: ReadonlyArray<unknown>) => {
+      const call = (kv[name as keyof ReturnType<typeof makeCallTexts>] as AnyCall<Effect.Effect<unknown>>)(...args)
       // Arguments that cannot be described are left for the store to refuse.
       const text = Result.getOrNull(Result.try(() => (describe as AnyCall<CallText<unknown> | null>)(...args)))
       return text === null ? call : observe(observer, "store", text, call)
@@ -136,7 +142,7 @@ const observeStore = (observer: Observer, kv: Service): Service => ({
     return isBookkeeping(subject) ? messages : messages.pipe(
       Stream.tap((message) =>
         message._tag === "Changes" ?
-          tellStreamed(observer, "watch", subject, message.events.map(showEvent).join(", "))
+          tellStreamed(observer, "watch", subject, message.events.map(showEvent(observer.showStored)).join(", "))
           : message._tag === "Started"
           ? tellStreamed(observer, "watch", subject, "started")
           : Effect.void
@@ -155,7 +161,7 @@ const reportBugs = (
   for (const bug of findBugs(exit.cause, isDefect)) onBug(bug)
 }
 
-const observeHandlers = (observer: Observer): ObserveHandler => (queue, { attempt, data }, run) =>
+const observeHandlers = (observer: Observer): ObserveHandler => (queue, { attempt, data, isRejected }, run) =>
   Effect.suspend(() => {
     const { host, jobs } = observer
     const subject = nameQueue(queue)
@@ -163,12 +169,14 @@ const observeHandlers = (observer: Observer): ObserveHandler => (queue, { attemp
     const text = `job ${subject}(${showValue(payload)})${attempt > 1 ? `, attempt ${attempt}` : ""}`
     const job = { host, since: host.world.now, text }
     jobs.add(job)
+    if (isRejected) observer.tell("work", text)("the schema rejects its payload", false)
     return Effect.onExit(
-      observe(observer, "work", { activity: "job", subject, text }, run),
+      isRejected ? run : observe(observer, "work", { activity: "job", subject, text }, run),
       (exit) =>
         Effect.sync(() => {
           jobs.delete(job)
           reportBugs(observer, exit, observer.isDefect)
+          observer.onAttempt?.(subject, exit)
         })
     )
   })
@@ -178,6 +186,7 @@ export const makeObservedContext = (observer: Observer, kv: Service): Context.Co
   Context.make(DistKv, withNodeCalls(withSlipChecks(kv, observeStore(observer, kv), storeCalls), findNodeCalls(kv)!))
     .pipe(
       Context.add(HandlerObserver, observeHandlers(observer)),
+      Context.add(TransactionObserver, observeTransactions(observer.tell)),
       // This sees the end of every fiber. Unlike a `Supervisor`, it exists in all supported versions of Effect.
       Context.add(Metric.FiberRuntimeMetrics, {
         recordFiberStart: () => {},

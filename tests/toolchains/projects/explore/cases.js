@@ -3,18 +3,51 @@ const assert = require("node:assert/strict")
 const crypto = require("node:crypto")
 const events = require("node:events")
 const { createServer } = require("node:http")
+const { Server } = require("node:net")
+const { join } = require("node:path")
 const { setTimeout: sleep } = require("node:timers/promises")
 
 const readGlobals = () => [
   Date,
   setTimeout,
   fetch,
-  ...[[Date, "now"], [Math, "random"], [performance, "now"], [crypto, "randomUUID"], [process, "emit"]].map((
+  process.env,
+  ...[
+    [Date, "now"],
+    [Math, "random"],
+    [performance, "now"],
+    [crypto, "randomUUID"],
+    [process, "emit"],
+    [process, "exit"],
+    [crypto, "randomBytes"],
+    [crypto.subtle, "digest"],
+    [Server.prototype, "listen"]
+  ].map((
     [holder, name]
   ) => holder[name])
 ]
 
-module.exports = (explore, assertEqual) => {
+const checkProgram = async (explore, program, file) => {
+  const exploreVisits = (env, more) =>
+    explore(() => ({
+      service: program(join(__dirname, file), { env }),
+      actions: { visit: async (app) => (await app.fetch("/visits", { method: "POST" })).json() },
+      model: { initial: 0, visit: (sum) => [sum + 1, sum + 1] }
+    }), { seed: 1, runs: 6, reportDir: false, ...more })
+  if (process.version.startsWith("v22.13.")) {
+    return assert.rejects(exploreVisits(), /program needs module.registerHooks/)
+  }
+  const before = readGlobals()
+  const failure = await exploreVisits({ BUG: "yes" }).catch((error) => error)
+  assert.equal(failure.reason, "model", failure.message)
+  assert.match(failure.message, /# 2025-12-31T.* true/)
+  const again = await exploreVisits({ BUG: "yes" }, { steps: failure.steps }).catch((error) => error)
+  assert.equal(again.message.split("Found")[0], failure.message.split("Found")[0])
+  assert.equal((await exploreVisits()).warnings.join(), "")
+  assert.deepEqual(readGlobals(), before)
+}
+
+module.exports = ({ explore, program }, assertEqual) => {
   const options = { seed: 1, reportDir: "reports" }
   const exploreAction = (act, more) =>
     explore(() => ({ service: (kv) => kv, actions: { act } }), { ...options, runs: 2, ...more })
@@ -50,6 +83,8 @@ module.exports = (explore, assertEqual) => {
       assert.equal(again.message.split("Found")[0], failure.message.split("Found")[0])
       assert.deepEqual(readGlobals(), before)
     },
+    "a program of ES modules runs": () => checkProgram(explore, program, "app.mts"),
+    "a program in CommonJS runs": () => checkProgram(explore, program, "app.cjs"),
     "a service may print": () => exploreAction(() => console.log("hello"), { runs: 1 }),
     "mistakes are named": async () => {
       await assert.rejects(exploreAction((kv) => kv.set("", "a")), /act never succeeded.*InvalidRequest/)

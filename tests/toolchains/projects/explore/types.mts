@@ -1,4 +1,4 @@
-import { type Checks, explore } from "@distkv/promises/testing"
+import { type Checks, explore, program } from "@distkv/promises/testing"
 
 const report = await explore(({ note }) => ({
   service: async (kv) => kv.collection<number>("numbers/"),
@@ -20,5 +20,15 @@ await explore((_: Checks) => ({
   model: {
     initial: 0,
     ad: (sum: number) => [sum + 1]
+  }
+}))
+
+await explore(() => ({
+  service: program<{ size: number }>(new URL("./app.mts", import.meta.url)),
+  setup: (kv) => kv.set("a", "1"),
+  actions: {
+    visit: async (app) => (await app.fetch("/visits")).status + app.module.size,
+    // @ts-expect-error The app is inferred.
+    wrong: (app) => app.module.missing
   }
 }))

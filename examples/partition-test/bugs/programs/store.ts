@@ -1,0 +1,3 @@
+import { open } from "distkv/promises"
+
+export const kv = await open({ dataDir: "./data" })

@@ -1,0 +1,113 @@
+/** Starts one process of a program, and stops it gracefully. */
+import { nodeRealm, type ServiceProcess, syncImports } from "@distkv/simulator/internal/explore"
+import { Effect, Predicate } from "effect"
+import { EventEmitter } from "node:events"
+import { basename } from "node:path"
+import type { DistKv } from "../../api/DistKv.ts"
+import type { App, ProgramOptions } from "../App.ts"
+import { type Program, programs, runOutside } from "./Current.ts"
+import type { Modules } from "./Modules.ts"
+import { emitEvent, replaceProcess } from "./ProcessGlobals.ts"
+import { makeFetch } from "./Requests.ts"
+import { replaceServers } from "./Servers.ts"
+
+/** What a simulated process gives to its program. */
+export interface Platform {
+  readonly owner: ServiceProcess
+  readonly modules: Modules
+  readonly kv: DistKv
+  /** Makes another handle of the node's store. */
+  readonly openHandle: () => DistKv
+}
+
+/** The test's variables, for each run that has started a program. */
+const preparedRuns = new WeakMap<object, NodeJS.ProcessEnv>()
+
+const prepareRun = ({ modules, owner: { parts: { loop } } }: Platform): NodeJS.ProcessEnv => {
+  if (!preparedRuns.has(loop)) {
+    preparedRuns.set(loop, { ...nodeRealm.process.env, ...process !== nodeRealm.process && process.env })
+    for (const replace of [replaceProcess, replaceServers, () => modules.install()]) loop.defer(...replace())
+    syncImports()
+  }
+  return preparedRuns.get(loop)!
+}
+
+/** Without a URL, a Redis client would connect to a real server at its default address. */
+const refuseRedis = (owner: ServiceProcess): never => {
+  owner.onRealIo("the Redis protocol")
+  throw new Error("a simulated store has no redisUrl")
+}
+
+const makeProgram = (platform: Platform, file: string, { env, fetch }: ProgramOptions): Program => ({
+  owner: platform.owner,
+  file,
+  fetch,
+  env: Object.fromEntries(Object.entries({ ...prepareRun(platform), ...env }).filter(([, text]) => text !== undefined)),
+  argv: [process.execPath, file],
+  query: platform.modules.makeQuery(),
+  requireCache: Object.create(null),
+  events: new EventEmitter(),
+  servers: new Map(),
+  listening: Promise.withResolvers(),
+  open: (options) => {
+    const kv = platform.openHandle()
+    const hasRedis = Predicate.hasProperty(options, "redis") && Boolean(options.redis)
+    return hasRedis ? Object.defineProperty(kv, "redisUrl", { get: () => refuseRedis(platform.owner) }) : kv
+  }
+})
+
+const offerError = (program: Program, error: unknown, promise: unknown): boolean => {
+  if (promise !== undefined && emitEvent(program, "unhandledRejection", error, promise).length > 0) return true
+  const origin = promise === undefined ? "uncaughtException" : "unhandledRejection"
+  return emitEvent(program, "uncaughtException", error, origin).length > 0
+}
+
+export const startProgram = async (
+  platform: Platform,
+  files: ReadonlyArray<string>,
+  options: ProgramOptions
+): Promise<App<unknown>> => {
+  const { kv, modules, owner, owner: { parts: { journal } } } = platform
+  // Each process loads in a turn of its own. Otherwise their order would depend on what Node has cached.
+  await new Promise((resolve) => setImmediate(resolve))
+  const version = Math.min(owner.restarts, files.length - 1)
+  const program = runOutside(() => makeProgram(platform, files[version]!, options))
+  const fetch = makeFetch(program)
+  programs.set(owner, program)
+  owner.catchError = (error, promise) => offerError(program, error, promise)
+  journal.versions = files.length
+  if (version > 0) journal.begin("note", owner.host.label, `runs version ${version + 1}, ${basename(program.file)}`)
+  let hasStarted = false
+  let loaded: { readonly exports: unknown } | undefined
+  const loading = modules.importEntry(program).then((entry) => void (loaded = entry), (error: unknown) => {
+    // Node's own errors, such as a missing module, would come again with each restart.
+    const isOfNode = Predicate.hasProperty(error, "code") && /^(ERR_|MODULE_NOT_FOUND|ENOENT)/.test(String(error.code))
+    if (isOfNode) owner.reportBug("the program does not load: ", error)
+    if (!hasStarted) throw error
+    owner.onUncaught(error)
+  })
+  // An entry file may listen, and then await something that never ends.
+  await Promise.race([loading, program.listening.promise])
+  hasStarted = true
+  return {
+    kv,
+    fetch,
+    get module(): unknown {
+      if (loaded === undefined) throw new Error("the program has no exports yet, since its entry file still waits")
+      return loaded.exports
+    }
+  }
+}
+
+const idleMs = 1000
+
+/** Sends SIGTERM. A program that listens for it goes on until it exits, or has neither servers nor calls left. */
+export const stopProgram = Effect.fnUntraced(function*(program: Program): Effect.fn.Return<void> {
+  const { owner, servers } = program
+  const results = emitEvent(program, "SIGTERM", "SIGTERM")
+  if (results.length === 0) return
+  const all = Promise.all(results)
+  yield* Effect.promise(() => all.catch((error: unknown) => owner.onUncaught(error, all)))
+  do yield* Effect.sleep(idleMs)
+  while (servers.size > 0 || [...owner.open].some(({ kind }) => kind !== "work"))
+})

@@ -56,9 +56,9 @@ it.each<readonly [string, () => unknown, unknown]>([
 it("results come in order and before any timer, also beside another exploration", async () => {
   const work = async (): Promise<unknown> => {
     const seen: Array<string> = []
-    const cleared = [setTimeout(() => seen.push("cleared"), 1), setImmediate(() => seen.push("cleared"))] as const
-    setTimeout(() => seen.push("timeout"), 1)
-    setImmediate(() => seen.push("immediate"))
+    const cleared = [+setTimeout(() => seen.push("cleared"), 1), setImmediate(() => seen.push("cleared"))] as const
+    setTimeout((name) => seen.push(name), 1, "timeout")
+    setImmediate((name) => seen.push(name), "immediate")
     await Promise.all([
       derive("a", "b", 8).then(() => seen.push("slow")),
       promisify(pbkdf2)("a", "b", 1, 8, "sha1").then(() => seen.push("fast"))

@@ -79,6 +79,7 @@ it.each([
   ["app.js", 'import m from "node:module"; export const { act } = m.createRequire(import.meta.url)("./count.cjs")'],
   ["app.js", 'exports.act = () => require("./count.cjs").act()'],
   ["app.cts", 'exports.act = (): number => ++require("./count.json").sum'],
+  ["app.cjs", 'require("./app.cjs"); module.exports = require("./count.cjs")'],
   ["app.cjs", 'module.exports = require("./count.mts")'],
   ["app.cjs", 'exports.act = async () => (await import("./count.mts")).act()'],
   ["app.mjs", 'import { env } from "node:process"; export const act = () => (env.X = `${env.X ?? ""}x`).length']

@@ -36,7 +36,7 @@ type Callback = ((...args: ReadonlyArray<unknown>) => void) | null | undefined
 interface NodeTimer extends Disposable {
   readonly _idleTimeout?: number
   readonly _repeat?: number | null
-  _onTimeout?: Callback
+  readonly _onTimeout?: Callback
   readonly _timerArgs?: ReadonlyArray<unknown>
   _onImmediate?: Callback
   readonly _argv?: ReadonlyArray<unknown>
@@ -72,17 +72,22 @@ const addonWork = /^(generic|napi_.*|.*:.*Worker)$/
 /** While a run lasts, this field of the process holds its end. Each API has its own copy of this module. */
 const currentRun = Symbol.for("distkv exploration")
 
-/** Keeps Node from calling a timer for real. */
+const doNothing = (): void => {}
+
+/** Keeps Node from calling a timer for real. A timeout repeats meanwhile, so that Node does not forget it. */
 const silence = (timer: NodeTimer): Undo => {
-  const field = "_onTimeout" in timer ? "_onTimeout" : "_onImmediate"
-  const callback = timer[field]
-  if (callback != null) timer[field] = () => {}
+  const { _argv, _idleTimeout, _onImmediate, _onTimeout, _repeat } = timer
+  if (_onTimeout != null) {
+    Object.assign(timer, { _onTimeout: doNothing, _repeat: 60_000 })
+    return () => void Object.assign(timer, { _idleTimeout, _onTimeout, _repeat })
+  }
+  if (_onImmediate == null) return doNothing
+  timer._onImmediate = doNothing
   return () => {
-    if (callback != null && timer._onImmediate === null) {
-      // Node has run this immediate, so `clearImmediate` would only read this field, and leave the callback.
-      Object.defineProperty(timer, "_destroyed", { get: () => (timer._onImmediate = null) === null })
-    }
-    timer[field] = callback
+    // Once Node has run an immediate, `clearImmediate` only reads this field, and would leave the callback.
+    const get = (): boolean => (timer._onImmediate = null) === null
+    if (timer._onImmediate == null) Object.defineProperty(timer, "_destroyed", { get })
+    Object.assign(timer, { _argv, _onImmediate })
   }
 }
 

@@ -22,7 +22,7 @@ export const observeTransactions = (tell: Tell): ObserveTransaction => (kv, run)
   const runs: Array<Map<string, string>> = [new Map()]
   const tellPart: TellPart = (text) => {
     const parts = runs.at(-1)!
-    const call = text.replace(/^txn: /, "").replace(/^getMany (.*) \{.*$/s, "get $1")
+    const call = text.replace(/^txn: /, "").replace(/^getMany (.*?)( \{[^{]*\})?$/s, "get $1")
     parts.set(call, call)
     return (result, isOk) => {
       if (result === guardFailed) runs.push(new Map())

@@ -74,6 +74,17 @@ const prepareSource = (loaded: LoadFnOutput, url: string, isEntry: boolean): Loa
   return { format: "module", source: `${meta}${code}\n//# sourceURL=${url}` }
 }
 
+/**
+ * A module that is in the cache, but has not run to its end. An `import` puts it there before it begins. Node takes that
+ * for a cycle if the same parent has required it before, in another process. So it is required without a parent.
+ */
+const findUnfinished = ({ requireCache }: Program, name: string, parent: NodeJS.Module): NodeJS.Module | undefined => {
+  // Node's own attempt then reports a name that does not resolve.
+  const file = Result.try((): string => Reflect.get(nodeModule, "_resolveFilename").call(nodeModule, name, parent))
+  const module = Result.isSuccess(file) ? requireCache[file.success] : undefined
+  return module?.loaded === false ? module : undefined
+}
+
 /** Loads the copies of one exploration. It reads each ES module once. */
 export class Modules {
   readonly #resolved = new Map<string, ResolveFnOutput>()
@@ -166,12 +177,14 @@ export class Modules {
       parent != null && realCache[parent.filename] === parent && !isPackage(parent.filename)
     return [
       replaceObject(nodeModule, "_cache", ({ requireCache }, key) => isPackage(String(key)) ? undefined : requireCache),
-      replaceCall(
-        nodeModule,
-        "_load",
-        (_, [name, parent], load) =>
-          isDistKv(String(name)) || isForeign(parent as NodeJS.Module | undefined) ? runOutside(load) : load()
-      ),
+      replaceCall(nodeModule, "_load", (program, args, load) => {
+        const [name, parent] = args as readonly [string, NodeJS.Module | undefined]
+        if (isDistKv(name) || isForeign(parent)) return runOutside(load)
+        const unfinished = parent == null ? undefined : findUnfinished(program, name, parent)
+        if (unfinished === undefined) return load()
+        parent?.children.push(unfinished)
+        return Reflect.get(nodeModule, "_load")(unfinished.filename)
+      }),
       replaceCall(nodeModule.prototype, "load", ({ owner }, [name], load) => {
         const file = String(name)
         if (!isPackage(file)) return load()

@@ -167,7 +167,7 @@ export const parts: ReadonlyArray<Part> = [
   ...simulations,
   // Only a thousand seeds in one run can show that an event has become too rare.
   { ...makePart("soak-sim", "sim --seeds 1000 --from $SEED"), minutes: 60 },
-  ...makeSlices(8, (i) => makePart("explore", `explore --shard ${i + 1}/8`)),
+  ...makeSlices(16, (i) => makePart("explore", `explore --shard ${i + 1}/16`)),
   ...targets.map(({ name }) => makePart(`fuzz-${name}`, `fuzz ${name}`)),
   ...mutants,
   ...[...releases.keys()].map((old) => makePart(`upgrade-${old}`, `mixed --old ${old}`)),

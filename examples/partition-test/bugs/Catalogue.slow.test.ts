@@ -3,6 +3,20 @@ import type { ExplorationFailed } from "distkv/promises/testing"
 import { expect, it } from "vitest"
 import { bugs, repairs } from "./Catalogue.ts"
 
+it.each(["readme", "cache", "users", "busy", "login"])("runs the program %s, also after a restart", async (name) => {
+  const explore = repairs.get(`program.${name}`)!
+  const calls = Object.keys((await explore({ steps: [], settleMs: 0 })).actions).map((call) => ({
+    at: 1000,
+    node: "n2",
+    call
+  }))
+  const { actions } = await explore({
+    steps: [{ at: 500, node: "n2", fault: "restart", ms: 1 }, ...calls],
+    settleMs: 0
+  })
+  expect(Object.values(actions)).toEqual(calls.map(() => ({ succeeded: 1, failed: 0 })))
+})
+
 const names = ["effectBank.unfencedLock", "promiseBank.doublePayout", "settlement", "prices", "interest"]
 
 it.each(names)("finds and shrinks the bug of %s, whose repair passes those steps", async (name) => {

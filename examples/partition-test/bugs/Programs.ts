@@ -1,5 +1,13 @@
 /** The tests of the entry files in `programs`. Most have their bug only with the variable `BUG`. */
-import { type App, explore, type ExploreOptions, type ExploreReport, program } from "distkv/promises/testing"
+import type { Queue } from "distkv/promises"
+import {
+  type App,
+  type Checks,
+  explore,
+  type ExploreOptions,
+  type ExploreReport,
+  program
+} from "distkv/promises/testing"
 import assert from "node:assert/strict"
 import { exploreManyModules } from "./ManyModules.ts"
 
@@ -65,7 +73,51 @@ export const programs: Record<string, (hasBug: boolean, options?: ExploreOptions
       service: run(hasBug, "shop1.ts", "shop2.ts"),
       actions: { write: (app, n) => post(app, `/fig/${n}`), read: (app) => get(app, "/fig") },
       model: lastPrice
-    }), options)
+    }), options),
+  webhook: (hasBug, options) =>
+    explore(() => ({
+      service: run(hasBug, "webhook.ts"),
+      actions: {
+        pay: (app, n) => post(app, `/events/${n}`).catch(() => post(app, `/events/${n}`)),
+        sum: (app) => get(app, "/sum")
+      },
+      model: { initial: 0, pay: (sum) => [sum + 1], sum: (sum) => [sum, sum] }
+    }), options),
+  charges: (hasBug, options) =>
+    explore(({ always }: Checks) => {
+      const keys = new Map<unknown, string | null>()
+      const fetch = (url: unknown, init?: RequestInit): Response => {
+        const key = new Headers(init?.headers).get("idempotency-key")
+        always((keys.get(url) ?? key) === key, "a card was charged twice")
+        keys.set(url, key)
+        return new Response()
+      }
+      return {
+        service: program(locate("charges.ts"), { env: { BANK: "fake:bank", BUG: hasBug ? "yes" : undefined }, fetch }),
+        actions: { order: (app, n) => app.kv.queue("charges").add(n) }
+      }
+    }, options),
+  sessions: (hasBug, options) =>
+    explore(() => ({
+      service: run(hasBug, "sessions.ts"),
+      setup: (kv) => kv.set("sessions/1", "ann"),
+      actions: { me: (app) => get(app, "/me/1"), logout: (app) => post(app, "/logout/1") },
+      model: { initial: true, me: (isIn) => [isIn, isIn ? "ann" : null], logout: () => [false] }
+    }), options),
+  reminders: (hasBug, options) =>
+    explore(() => {
+      const added: Array<number> = []
+      return {
+        service: run(hasBug, "reminders1.ts", "reminders2.ts"),
+        actions: {
+          remind: (app, n) =>
+            (app.module["reminders"] as Queue<number>).add(n, { delay: "10s" }).then(() => added.push(n))
+        },
+        verify: async ({ kv }) => {
+          for (const n of added) assert.ok(await kv.get(`sent/${n}`), "a reminder was never sent")
+        }
+      }
+    }, options)
 }
 
 export const correctPrograms: Record<string, (options?: ExploreOptions) => Promise<ExploreReport>> = {

@@ -16,6 +16,10 @@ export const exploring: Rows = {
       await project.expect([otherNode(project), "node.mjs"], /pass 5/)
       await project.expect(["jest", "--json", "jest.test.js"], /"numPassedTests":5,/)
       await project.expect(["vitest", "run", "vitest.test.mjs"], /Tests +5 passed/)
+      // Those commands find the older Node first, on which `program` refuses.
+      const [jest, vitest] = ["node_modules/jest/bin/jest.js", "node_modules/vitest/vitest.mjs"]
+      await project.expect([process.execPath, jest, "--json", "jest.test.js", "-t", "program"], /"numPassedTests":2,/)
+      await project.expect([process.execPath, vitest, "run", "vitest.test.mjs", "-t", "program"], /Tests +2 passed/)
       await project.run([
         "tsc",
         "--noEmit",

@@ -209,6 +209,17 @@ it("gives a program its variables and its fetch", async () => {
   await expect(collect(entry, callExport, play(call()), { env })).rejects.toThrow(/real I\/O \(fetch data:,real\)/)
 })
 
+it.each([
+  ["a file", 'await (await import("node:fs/promises")).writeFile(PATH, "")'],
+  ["a socket", '(await import("node:net")).connect(PATH)'],
+  ["a child process", '(await import("node:child_process")).spawn(PATH)']
+])("stops a program before it uses %s", async (what, code) => {
+  const path = join(root, "untouched")
+  const entry = writeModule(`const PATH = ${JSON.stringify(path)};${code};(await import("node:fs")).mkdirSync(PATH)`)
+  await expect(collect(entry)).rejects.toThrow(`real I/O (${what})`)
+  expect(existsSync(path)).toBe(false)
+})
+
 it("moves a node to the next version with each restart, and plans a rollout", async () => {
   const versions = [1, 2].map((version) => writeModule(`export const act = () => ${version}`))
   const steps = play(call(100), restart(200), call(1000), call(1100, "n3"), restart(1200), call(2000))

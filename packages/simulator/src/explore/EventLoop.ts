@@ -85,7 +85,10 @@ const silence = (timer: NodeTimer): Undo => {
   timer._onImmediate = doNothing
   return () => {
     // Once Node has run an immediate, `clearImmediate` only reads this field, and would leave the callback.
-    const get = (): boolean => (timer._onImmediate = null) === null
+    const get = (): boolean => {
+      timer._onImmediate = null
+      return true
+    }
     if (timer._onImmediate == null) Object.defineProperty(timer, "_destroyed", { get })
     Object.assign(timer, { _argv, _onImmediate })
   }
@@ -204,7 +207,9 @@ export class EventLoop {
     else if (addonWork.test(type)) this.unfinished.add(`the work of a native addon (${type})`)
     if (type !== "FSREQCALLBACK") return
     // It could end during a wait for a computation, or not, which would make the run depend on luck.
-    holdCallback(resource, "oncomplete", (done) => this.defer(() => void done.then((deliver) => deliver())))
+    holdCallback(resource, "oncomplete", (done) => {
+      if (owner.isProgram !== true) this.defer(() => void done.then((deliver) => deliver()))
+    })
   }
 
   #adopt(owner: Owner, timer: NodeTimer): void {

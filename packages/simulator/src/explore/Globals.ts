@@ -8,6 +8,8 @@ import type { SimHost } from "../world/SimHost.ts"
 export interface Owner {
   readonly host: SimHost
   readonly isOver: boolean
+  /** A program's code must not continue after its run, where it would get the real `open` and `listen`. */
+  readonly isProgram?: boolean
   /** Runs a timer's callback now, later or never. */
   readonly runTask: (task: () => void) => void
   readonly drawRandom: () => Prng

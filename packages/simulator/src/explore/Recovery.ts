@@ -71,7 +71,7 @@ export const playAndProbe = async (subject: Subject, plan: Plan, settleMs: numbe
   return journal
 }
 
-/** Gives the same verdict, and is cheaper for runs that pass: it waits for a second probe only if the first is suspect. */
+/** The same, but cheaper for runs that pass: it waits for a second probe only if the first is suspect. */
 export const screen = async (subject: Subject, plan: Plan, settleMs: number): Promise<Journal> => {
   const journal = await playRun(subject, plan, settleMs, subject.settings.recovery ? "once" : "never")
   const isSuspect = journal.finding === null && await findUnrecovered(subject, journal, settleMs) !== undefined

@@ -56,6 +56,7 @@ export class ServiceProcess implements Owner {
   /** The number of earlier processes on its node. */
   readonly restarts: number
   readonly parts: ProcessParts
+  isProgram: boolean = false
   /** Offers an error to a program's own listeners for uncaught ones. True if there are any. */
   catchError: ((error: unknown, promise: unknown) => boolean) | undefined
   #state: "starting" | "serving" | "stopping" | "over" = "starting"

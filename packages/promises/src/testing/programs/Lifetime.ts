@@ -8,6 +8,7 @@ import type { App, ProgramOptions } from "../App.ts"
 import { type Program, programs, runOutside } from "./Current.ts"
 import type { Modules } from "./Modules.ts"
 import { emitEvent, replaceProcess } from "./ProcessGlobals.ts"
+import { refuseIo, refuseRealIo } from "./RealIo.ts"
 import { makeFetch } from "./Requests.ts"
 import { replaceServers } from "./Servers.ts"
 
@@ -26,16 +27,12 @@ const preparedRuns = new WeakMap<object, NodeJS.ProcessEnv>()
 const prepareRun = ({ modules, owner: { parts: { loop } } }: Platform): NodeJS.ProcessEnv => {
   if (!preparedRuns.has(loop)) {
     preparedRuns.set(loop, { ...nodeRealm.process.env, ...process !== nodeRealm.process && process.env })
-    for (const replace of [replaceProcess, replaceServers, () => modules.install()]) loop.defer(...replace())
+    for (const replace of [replaceProcess, replaceServers, refuseRealIo, () => modules.install()]) {
+      loop.defer(...replace())
+    }
     syncImports()
   }
   return preparedRuns.get(loop)!
-}
-
-/** Without a URL, a Redis client would connect to a real server at its default address. */
-const refuseRedis = (owner: ServiceProcess): never => {
-  owner.onRealIo("the Redis protocol")
-  throw new Error("a simulated store has no redisUrl")
 }
 
 const makeProgram = (platform: Platform, file: string, { env, fetch }: ProgramOptions): Program => ({
@@ -52,7 +49,10 @@ const makeProgram = (platform: Platform, file: string, { env, fetch }: ProgramOp
   open: (options) => {
     const kv = platform.openHandle()
     const hasRedis = Predicate.hasProperty(options, "redis") && Boolean(options.redis)
-    return hasRedis ? Object.defineProperty(kv, "redisUrl", { get: () => refuseRedis(platform.owner) }) : kv
+    // Without a URL, a Redis client would try its default address, and the error would name only a socket.
+    return hasRedis
+      ? Object.defineProperty(kv, "redisUrl", { get: () => refuseIo(platform.owner, "the Redis protocol") })
+      : kv
   }
 })
 
@@ -74,6 +74,7 @@ export const startProgram = async (
   const program = runOutside(() => makeProgram(platform, files[version]!, options))
   const fetch = makeFetch(program)
   programs.set(owner, program)
+  owner.isProgram = true
   owner.catchError = (error, promise) => offerError(program, error, promise)
   journal.versions = files.length
   if (version > 0) journal.begin("note", owner.host.label, `runs version ${version + 1}, ${basename(program.file)}`)

@@ -7,14 +7,14 @@
  */
 import { demand, intercept, nodeRealm, type Undo } from "@distkv/simulator/internal/explore"
 import { Result } from "effect"
-import type { LoadFnOutput, LoadHookSync, ResolveFnOutput, ResolveHookSync } from "node:module"
+import type { LoadFnOutput, LoadHookSync, Module, ResolveFnOutput, ResolveHookSync } from "node:module"
 import { pathToFileURL } from "node:url"
 import { types } from "node:util"
 import { findProgram, loadingPackage, type Program, replaceCall, replaceObject, runOutside } from "./Current.ts"
 import { findImportCache } from "./ImportCache.ts"
 
 /** Jest replaces this module, and Vitest replaces `import()`. */
-export const nodeModule: typeof import("node:module") = nodeRealm.process.getBuiltinModule("node:module")
+export const nodeModule: typeof Module = nodeRealm.process.getBuiltinModule("node:module")
 
 export const isPackage = (location: string): boolean => /[\\/]node_modules[\\/]|\.node$/.test(location)
 
@@ -75,7 +75,7 @@ const prepareSource = (loaded: LoadFnOutput, url: string, isEntry: boolean): Loa
 }
 
 /**
- * A module that is in the cache, but has not run to its end. An `import` puts it there before it begins. Node takes that
+ * A module that is in the cache, but has not finished. An `import` puts it there before it begins. Node takes that
  * for a cycle if the same parent has required it before, in another process. So it is required without a parent.
  */
 const findUnfinished = ({ requireCache }: Program, name: string, parent: NodeJS.Module): NodeJS.Module | undefined => {
@@ -98,6 +98,8 @@ export class Modules {
 
   /** The next run uses the same queries if this one's copies get unloaded. That bounds Node's other tables of URLs. */
   makeQuery(): string {
+    // Node makes its loader at the first import, which Jest has not made.
+    void importWithNode("node:os")
     const id = Result.isSuccess(findImportCache()) ? ++this.#processes : runOutside(() => crypto.randomUUID())
     return `distkv-process=${id}`
   }

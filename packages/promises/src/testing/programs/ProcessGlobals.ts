@@ -85,7 +85,8 @@ const joinRealms = (): ReadonlyArray<Undo> =>
     (["Error", "Uint8Array", "Promise"] as const).map((name) =>
       intercept(nodeRealm[name], Symbol.hasInstance, {
         apply: (isInstance, self, args) =>
-          Reflect.apply(isInstance, self, args) || (self === nodeRealm[name] && args[0] instanceof globalThis[name])
+          Reflect.apply(isInstance, self, args) ||
+          (self === nodeRealm[name] && Reflect.apply(isInstance, globalThis[name], args))
       })
     )
 

@@ -26,7 +26,7 @@ export const noteDecodeFailures = (fork: Fork): Fork => (effect) => {
   return fiber
 }
 
-/** A program that opens its store in an async function listens after its entry file has run. This outlasts any fault. */
+/** A program that opens its store in an async function listens after its entry file has run. Faults delay that. */
 const listenMs = 240_000
 
 const failToFetch = (cause: unknown): TypeError => new TypeError("fetch failed", { cause })

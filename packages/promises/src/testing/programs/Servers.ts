@@ -7,6 +7,7 @@ import { Server } from "node:net"
 import { Duplex } from "node:stream"
 import { Server as TlsServer } from "node:tls"
 import { type Program, replaceCall, runOutside } from "./Current.ts"
+import { refuseIo } from "./RealIo.ts"
 
 /** The private members by which `close` waits for connections. */
 interface CountingServer extends Server {
@@ -36,10 +37,10 @@ const listen = ({ listening, servers }: Program, args: ReadonlyArray<unknown>, s
 export const replaceServers = (): ReadonlyArray<Undo> => [
   replaceCall(Server.prototype, "listen", (program, args, _, server) => listen(program, args, server)),
   // Fastify asks for the addresses of localhost, to listen on each.
-  replaceCall(process.getBuiltinModule("node:dns"), "lookup", (_, args, lookUp) => {
-    if (args[0] !== "localhost") return lookUp()
+  replaceCall(process.getBuiltinModule("node:dns"), "lookup", ({ owner }, args) => {
+    if (args[0] !== "localhost") refuseIo(owner, "a DNS lookup")
     const wantsAll = Predicate.hasProperty(args[1], "all") && args[1].all === true
-    return setImmediate(
+    setImmediate(
       args.at(-1) as (...all: Array<unknown>) => void,
       null,
       ...wantsAll ? [[{ address, family: 4 }]] : [address, 4]

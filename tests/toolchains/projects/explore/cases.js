@@ -4,7 +4,7 @@ const crypto = require("node:crypto")
 const events = require("node:events")
 const { createServer } = require("node:http")
 const { Server } = require("node:net")
-const { join } = require("node:path")
+const path = require("node:path")
 const { setTimeout: sleep } = require("node:timers/promises")
 
 const readGlobals = () => [
@@ -30,7 +30,7 @@ const readGlobals = () => [
 const checkProgram = async (explore, program, file) => {
   const exploreVisits = (env, more) =>
     explore(() => ({
-      service: program(join(__dirname, file), { env }),
+      service: program(path.join(__dirname, file), { env }),
       actions: { visit: async (app) => (await app.fetch("/visits", { method: "POST" })).json() },
       model: { initial: 0, visit: (sum) => [sum + 1, sum + 1] }
     }), { seed: 1, runs: 6, reportDir: false, ...more })

@@ -100,7 +100,11 @@ const findRepeat = ({ name, seed }: Result): Result | undefined =>
 await runTasks(cases.flatMap((task) => Array.from({ length: seeds }, () => task)))
 await runTasks(
   cases.flatMap(({ kind, name }) => kind === "bug" ? readFindings(name) : [])
-    .map(({ name, seed, steps }) => ({ kind: "repeat", name, options: { seed, steps } }))
+    .map(({ name, reason, seed, steps }) => ({
+      kind: "repeat",
+      name,
+      options: { seed, steps, recovery: reason === "unrecovered" }
+    }))
 )
 
 const readStory = (result: Result | undefined): string | undefined => result?.message?.split("\n\nFound ")[0]

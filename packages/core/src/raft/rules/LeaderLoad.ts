@@ -1,6 +1,6 @@
 /**
  * Decides whether a leader is slow because of the calls that it gets. They would move with the leadership, to a node
- * whose code for them is not compiled yet, and the hand-over would delay the renewals of locks.
+ * whose code for them is not compiled yet, and the hand-over (thesis §3.10) would delay the renewals of locks.
  *
  * Invariant: the load is an excuse for a limited time, since calls also pile up on a node with too little CPU time.
  */

@@ -5,6 +5,7 @@ import { NoLeader, OutcomeUnknown, Shutdown, StorageFailed, type WriteError } fr
 import { refusalText } from "../../src/domain/Identity.ts"
 import { DistKv, DistKvLayer } from "../../src/index.ts"
 import { outdatedData } from "../../src/node/OutdatedData.ts"
+import { accessOf } from "../../src/service/access/Access.ts"
 import { follow } from "../../src/service/backend/Following.ts"
 import { Replacement } from "../../src/service/backend/Replacement.ts"
 
@@ -81,4 +82,11 @@ it.live("waiting calls get the old node's error if no new one comes", () =>
     const write = yield* begin(Effect.flip(kv.set("k", "1", { timeout: "1 minute" })))
     replacement.enter("over")
     assert.strictEqual(yield* Fiber.join(write), outdated)
+  }))
+
+it.live("a wrapper of the service keeps the node's tokens, so that its server requires them", () =>
+  Effect.gen(function*() {
+    const { fresh, kv } = yield* setUp(outdated)
+    assert.isDefined(accessOf(fresh))
+    assert.strictEqual(accessOf({ ...kv }), accessOf(fresh))
   }))

@@ -44,9 +44,13 @@ const connect = (accept: (socket: Socket) => void): Socket => {
   return near as Socket
 }
 
+/** A spread would also copy the present node's tokens, which these routes do not need. */
+const copyCalls = (kv: DistKv["Service"]): DistKv["Service"] =>
+  Object.fromEntries(Object.entries(kv)) as DistKv["Service"]
+
 export const startKeyRoutes = (kv: DistKv["Service"]): Effect.Effect<ServeKeys, never, Scope.Scope> =>
   // A server binds to the node behind a service, which may be replaced. With a copy, it calls the service instead.
-  Effect.map(serveHttp({ ...kv }, maxValueBytes), (accept) =>
+  Effect.map(serveHttp(copyCalls(kv), maxValueBytes), (accept) =>
     Effect.fnUntraced(function*(method: string, path: string, { header, openBody }: Incoming) {
       const value = method === "PUT" ? yield* readValue(openBody()) : undefined
       const headers = Object.fromEntries(

@@ -8,6 +8,7 @@ import type { KeepAliveBatch } from "../../recipes/leases/KeepAliveBatch.ts"
 import type { Calls } from "../Calls.ts"
 import { finishAllLevels } from "../FinishUpgrade.ts"
 import { leastTtl } from "../LeaseCalls.ts"
+import { accessKey } from "./AccessKey.ts"
 import type { KnownTokens } from "./KnownTokens.ts"
 import { Ownership } from "./Ownership.ts"
 import { makeTokenCalls, type TokenCalls } from "./TokenCalls.ts"
@@ -27,11 +28,8 @@ export interface Access {
   readonly finishUpgrade: (options?: CallOptions) => Effect.Effect<void, ReadError>
 }
 
-/** A property, so that a copy like `{ ...kv, get }` keeps it, and a server of that copy still requires tokens. */
-const key = Symbol.for("@distkv/core/Access")
-
 /** Undefined for a service that does not belong to a node. */
-export const accessOf = (service: DistKv["Service"]): Access | undefined => Reflect.get(service, key)
+export const accessOf = (service: DistKv["Service"]): Access | undefined => Reflect.get(service, accessKey)
 
 export const addAccess = (
   service: DistKv["Service"],
@@ -52,5 +50,5 @@ export const addAccess = (
       return owner === null || owner.startsWith("SHA256:") ? owner : known.find(owner)?.name ?? null
     }
   }
-  Reflect.set(service, key, access)
+  Reflect.set(service, accessKey, access)
 }

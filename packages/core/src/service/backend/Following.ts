@@ -4,6 +4,7 @@ import type { DistKv } from "../../DistKv.ts"
 import { addExpectClose, expectCloseOf } from "../../ExpectClose.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
 import { withCapturedArguments, withoutCapturing } from "../../requests/CapturedCalls.ts"
+import { accessKey } from "../access/AccessKey.ts"
 import { followed } from "./NodeCalls.ts"
 import type { Replacement } from "./Replacement.ts"
 import { withWaits } from "./WaitingCalls.ts"
@@ -45,5 +46,6 @@ export const follow = (current: () => Service, stopped: Service["stopped"], repl
   const service = withCapturedArguments(withRecipes(withWaits({ ...calls, stopped }, replacement)))
   followed.set(service, { current, replacement })
   addExpectClose(service, Effect.suspend(() => expectCloseOf(current())))
-  return service
+  // Without it, a server of a copy such as `{ ...kv, set }` would know no tokens, and so admit anybody on loopback.
+  return Object.defineProperty(service, accessKey, { enumerable: true, get: () => Reflect.get(current(), accessKey) })
 }

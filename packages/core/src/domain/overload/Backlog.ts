@@ -56,6 +56,8 @@ export class Backlog {
   /** Answers per millisecond: the higher of the average and the last sample, and the best average while shedding. */
   #rate = Infinity
   #bestRate = 0
+  /** True if the last sample was mostly idle. Its rate may be far too high, so it is not kept as the best. */
+  #wasIdle = false
   #shedsUntil = -Infinity
   /** The longest timeout that was too short. Callers with much more time are still admitted. */
   #missedTimeoutMs = 0
@@ -166,7 +168,8 @@ export class Backlog {
       this.#recentMs = decay * this.#recentMs + ms
       const average = this.#recentServed / this.#recentMs
       this.#rate = Math.max(average, this.#served / ms)
-      this.#bestRate = Math.max(average, isShedding ? this.#bestRate : 0)
+      this.#bestRate = Math.max(average, isShedding && !this.#wasIdle ? this.#bestRate : 0)
+      this.#wasIdle = this.#idleMs > ms
     } else this.#recentServed = this.#recentMs = 0
     this.#beginSample(now)
   }

@@ -16,3 +16,16 @@ it.each([[1 / 10, 5000], [1 / 3, 2000]])("small bursts do not keep shedding aliv
   assert.isBelow(admitted[1]!, 50)
   assert.deepStrictEqual(admitted.slice(5), [50, 50, 50])
 })
+
+it("a few instant answers in a lull do not lengthen the queue of the overload that follows", () => {
+  let now = 0
+  const backlog = new Backlog(1 / 10, () => now)
+  backlog.noteMissedTurn(now, 5000)
+  for (; now < 200; now += 10) backlog.leave(backlog.enter(now, 5000), true)
+  const queue: Array<number> = []
+  for (; now < 25_000; now++) {
+    queue.push(...[1, 2, 3].map(() => backlog.enter(now, 5000)).filter((number) => number > 0))
+    backlog.leave(queue.shift()!, true)
+  }
+  assert.closeTo(queue.length, 500, 150)
+})

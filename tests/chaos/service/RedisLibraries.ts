@@ -20,6 +20,8 @@ interface Report {
   /** When the latest broadcast of each replica was sent. */
   readonly heard: Readonly<Record<string, Readonly<Record<string, number>>>>
   readonly errors: number
+  /** A subscriber is closed if the others have gone on without its replica. Only node-redis reports that. */
+  readonly closedSubscribers: number
   /** The loops that still send commands. */
   readonly loops: number
 }
@@ -56,7 +58,7 @@ const awaitPort = (address: string): Promise<boolean> =>
   }, 200)
 
 class Libraries {
-  readonly #counts = { added: 0, failed: 0, completed: 0, endedInCuts: 0, errors: 0 }
+  readonly #counts = { added: 0, failed: 0, completed: 0, endedInCuts: 0, errors: 0, closedSubscribers: 0 }
   readonly #service: Service
   /** The processes with the libraries. Under `distkv/register`, they are the replicas themselves. */
   readonly #programs: ReadonlyArray<Replica>
@@ -130,19 +132,21 @@ class Libraries {
       this.#counts.failed += failed!
     }
     this.#counts.errors += sum(reports.map(({ errors }) => errors))
+    this.#counts.closedSubscribers += sum(reports.map(({ closedSubscribers }) => closedSubscribers))
     await client!.flushall()
     this.#checkAlive()
     await Promise.all([...this.#processes].map((one) => one.kill()))
   }
 
   judge(launcher: string): ReadonlyArray<Figure> {
-    const { added, completed, endedInCuts, errors, failed } = this.#counts
+    const { added, closedSubscribers, completed, endedInCuts, errors, failed } = this.#counts
     return [
       info(`${launcher}: jobs`, added, ""),
       atMost(`${launcher}: stored as failed`, failed, 0, ""),
       atMost(`${launcher}: added twice`, completed + failed - added, 0, ""),
       atLeast(`${launcher}: ended while cut off`, endedInCuts, 2 * queues.length * handlersPerQueue, ""),
-      atMost(`${launcher}: error events`, errors, 0, "")
+      atMost(`${launcher}: closed subscribers in two cuts`, closedSubscribers, 2, ""),
+      atMost(`${launcher}: other error events`, errors, 0, "")
     ]
   }
 

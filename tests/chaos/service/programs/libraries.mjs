@@ -16,14 +16,15 @@ import { io } from "socket.io-client"
 const { PORT, REDIS_URL } = process.env
 const url = new URL(REDIS_URL).href
 const concurrency = 4
-const report = { progress: {}, added: {}, held: {}, released: 0, heard: {}, errors: 0, loops: 0 }
+const report = { progress: {}, added: {}, held: {}, released: 0, heard: {}, errors: 0, closedSubscribers: 0, loops: 0 }
 /** While it is set, handlers wait for it. */
 let hold
 let isStopping = false
 
 const logErrors = (name, emitter) =>
   emitter.on("error", (error) => {
-    report.errors++
+    if (name === "node-redis' subscriber" && error.message === "Socket closed unexpectedly") report.closedSubscribers++
+    else report.errors++
     console.error(`${name} reports`, error)
   })
 
@@ -85,7 +86,7 @@ const useSocketIo = async (name, publisher, subscriber) => {
 }
 
 const connectIoredis = () => logErrors("ioredis", new Redis(url))
-const connectNodeRedis = () => logErrors("node-redis", createClient({ url })).connect()
+const connectNodeRedis = (name = "node-redis") => logErrors(name, createClient({ url })).connect()
 
 const actions = {
   "/hold": () => {
@@ -110,5 +111,6 @@ await Promise.all([
   useBullMq("bullmq5", bullmq5),
   useBullMq("bullmq6", bullmq6),
   useSocketIo("socket.io-ioredis", connectIoredis(), connectIoredis()),
-  Promise.all([connectNodeRedis(), connectNodeRedis()]).then((pair) => useSocketIo("socket.io-node-redis", ...pair))
+  Promise.all([connectNodeRedis(), connectNodeRedis("node-redis' subscriber")])
+    .then((pair) => useSocketIo("socket.io-node-redis", ...pair))
 ])

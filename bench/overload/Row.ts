@@ -113,8 +113,9 @@ const playLoad = async (play: Play, load: Load): Promise<void> => {
   await observe(play, load, measure(play, load, plan.warmUpMs))
   deployment.limitCpu(plan.millicores)
   // The warm-up leaves code to compile and a checkpoint to write, which would lower the capacity under the quota.
-  await observe(play, load, measure(play, load, plan.warmUpMs))
-  const capacity: Speed = await observe(play, load, measure(play, load, Math.min(5000, plan.stageMs)))
+  await observe(play, load, measure(play, load, plan.warmUpMs / 3))
+  const measureCapacity = (): Promise<Speed> => observe(play, load, measure(play, load, Math.min(4000, plan.stageMs)))
+  let capacity = await measureCapacity()
   say(
     `capacity ${whole(capacity.perSecond)}/s at ${whole(capacity.meanMs)} ms; errors: ${formatErrors(capacity.errors)}`
   )
@@ -125,6 +126,9 @@ const playLoad = async (play: Play, load: Load): Promise<void> => {
     say(formatStage(stage))
     if (checkNodes(deployment).length > 0) return
     fail(...await checkTickets(deployment))
+    // The nodes get faster as more code is compiled. An outdated capacity would make the next stage too easy.
+    const latest = stage.after ?? await measureCapacity()
+    if (latest.perSecond > capacity.perSecond) capacity = latest
   }
   const { outcome } = await observe(play, load, playRetries(play, load, capacity))
   result.outcomes.push(outcome)

@@ -57,7 +57,7 @@ const runRow = async (setup: Setup, plan: Plan, logs: string): Promise<RowResult
 
 const run = async (testbed: Testbed, options: Options): Promise<void> => {
   const { quick, factors = quick ? [3] : [1, 3, 10], millicores = 200, seconds = quick ? 1 : 20 } = options
-  const warmUpMs = 1000 * (options.warmUp ?? Math.min(6, seconds))
+  const warmUpMs = 1000 * (options.warmUp ?? Math.min(15, seconds))
   const plan: Plan = { factors, millicores, stageMs: 1000 * seconds, warmUpMs }
   const hasEtcd = readEtcdVersion() !== undefined
   if (!hasEtcd) console.error("etcd is not on the PATH, so its rows are skipped")

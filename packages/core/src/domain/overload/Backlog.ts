@@ -12,6 +12,7 @@
  *   while answers come, and for longer than a call normally takes. Or a call must have missed its turn.
  */
 import { BaseLatency } from "./BaseLatency.ts"
+import { ProvenQueue } from "./ProvenQueue.ts"
 
 /** A sample lasts at least this long, and until it has an answer. */
 const sampleMs = 200
@@ -36,11 +37,14 @@ export const shedRetryMs = 2000
 export class Backlog {
   readonly #waitShare: number
   readonly #latency: BaseLatency
+  readonly #proven = new ProvenQueue()
   readonly #clock: () => number
   #open = 0
   /** Calls are numbered in the order of their admission. */
   #admitted = 0
+  #admittedAt = 0
   #newestServed = 0
+  #allServed = 0
   /** The present sample: its start, the last number before it, and its answers. */
   #sampledAt = -Infinity
   #admittedBefore = 0
@@ -82,6 +86,7 @@ export class Backlog {
     if ((this.#grown >= growingSamples || now < this.#shedsUntil) && this.#refuses(now, timeoutMs)) return 0
     if (this.#admitted === this.#admittedBefore && this.#latency.timedCall === 0) this.#timeNext(now)
     this.#open++
+    this.#admittedAt = now
     return ++this.#admitted
   }
 
@@ -91,6 +96,8 @@ export class Backlog {
     if (number === this.#latency.timedCall) this.#latency.stop(wasServed)
     if (!wasServed) return
     this.#served++
+    this.#allServed++
+    if (number === this.#proven.lastCall) this.#proven.stop(this.#clock(), this.#allServed, sheddingMs)
     if (number > this.#newestServed) this.#newestServed = number
   }
 
@@ -145,9 +152,11 @@ export class Backlog {
       this.#missedTimeoutMs = 0
     }
     const waitMs = Math.max(this.#waitShare * timeoutMs, Math.min(timeoutMs / 2, this.usualWaitMs))
+    if (this.#open < this.#proven.findRoom(now, waitMs)) return false
     if (this.#expectedWaitMs > lateShare * timeoutMs) this.#missedTimeoutMs = Math.max(this.#missedTimeoutMs, timeoutMs)
     // Behind a slow link, a shorter queue lowers the rate. Going by the present rate would shorten it ever further.
     else if (!this.isShedding(now, timeoutMs) || this.#open < this.#bestRate * waitMs) return false
+    this.#proven.start(this.#admitted, this.#admittedAt, this.#allServed)
     this.#prolong(now)
     return true
   }

@@ -29,3 +29,21 @@ it("a few instant answers in a lull do not lengthen the queue of the overload th
   }
   assert.closeTo(queue.length, 500, 150)
 })
+
+// fails-with: bursts-prove-no-room
+it.each([1000, 2000])("nor do bursts amid steady calls, which never leave the queue empty (%i ms)", (timeout) => {
+  let now = 0
+  const backlog = new Backlog(1 / 8, () => now)
+  const admit = (count: number) => Array.from({ length: count }, () => backlog.enter(now, timeout)).filter((n) => n > 0)
+  // Each call takes three steps, however many there are.
+  const underWay: Array<Array<number>> = [[], [], []]
+  const admitted: Array<number> = []
+  backlog.noteMissedTurn(now, timeout)
+  for (; now < 12_000; now += 10) {
+    for (const number of underWay.shift()!) backlog.leave(number, true)
+    underWay.push(admit(now % 1000 === 0 ? 200 : 1))
+    if (now % 1000 === 0) admitted.push(underWay.at(-1)!.length)
+  }
+  assert.isBelow(admitted[1]!, 200)
+  assert.deepStrictEqual(admitted.slice(9), [200, 200, 200])
+})

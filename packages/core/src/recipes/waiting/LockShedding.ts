@@ -25,6 +25,9 @@ export class LockShedding {
   #now = 0
   #timeoutMs = 0
   #refusing = 0
+  /** The contenders that are entering, and since when there have been any. */
+  #entering = 0
+  #busySince = Infinity
   readonly #backlog = new Backlog(waitShare, () => this.#now)
 
   /** Lets a contender enter its queue. Its wait for the lock is no part of that. */
@@ -34,6 +37,7 @@ export class LockShedding {
         Effect.sync(() => {
           const number = this.#backlog.enter(this.#now = monotonicMs(clock), this.#timeoutMs = timeoutMs)
           if (number === 0) this.#refusing++
+          else if (this.#entering++ === 0) this.#busySince = this.#now
           return number
         }),
         (number): Effect.Effect<A, E | Overloaded> =>
@@ -41,7 +45,7 @@ export class LockShedding {
         (number, exit) => {
           this.#now = monotonicMs(clock)
           if (number === 0) this.#refusing--
-          else this.#backlog.leave(number, Exit.isSuccess(exit))
+          else this.#leave(number, Exit.isSuccess(exit))
           return Effect.void
         }
       )
@@ -51,6 +55,13 @@ export class LockShedding {
   /** An attempt to enter has failed. */
   noteFailure(error: ServiceError): void {
     if (error._tag !== "Overloaded" || error.retryAfterMs < lastingMs) return
+    // At the start of a burst, the refusal is due to earlier calls, and a retry may succeed.
+    if (this.#now - this.#busySince < lastingMs && !this.#backlog.isShedding(this.#now, this.#timeoutMs)) return
     this.#backlog.noteMissedTurn(this.#now, this.#timeoutMs)
+  }
+
+  #leave(number: number, hasEntered: boolean): void {
+    this.#backlog.leave(number, hasEntered)
+    if (--this.#entering === 0) this.#busySince = Infinity
   }
 }

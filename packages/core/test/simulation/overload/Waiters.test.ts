@@ -1,5 +1,5 @@
 /** What a waiter in a long queue costs, and how long it waits. */
-import { DistKv } from "@distkv/core"
+import { DistKv, Overloaded } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Clock, Effect, Fiber, Random } from "effect"
 import { locksOver } from "../../../src/recipes/Locks.ts"
@@ -24,6 +24,18 @@ it("a semaphore's queue is not read for a waiter that is behind enough others of
   cluster.run(500)
   assert.strictEqual(Array.from({ length: 14 }, enter).join(""), "00001111110000")
   cluster.until("all turns", () => holders === 14)
+})
+
+// fails-with: earlier-writes-shed-a-burst-of-locks
+it("a burst of waiters succeeds although a node that is short of CPU time refuses their first attempts", () => {
+  const { cluster, nodes: [id] } = new Load(1, 1)
+  const kv = cluster.call(id!, DistKv.use(Effect.succeed))
+  const refusesUntil = cluster.now + 1000
+  const refusal = Effect.fail(new Overloaded({ message: "earlier writes were slow", retryAfterMs: 1700 }))
+  const txn = ((body, options) => cluster.now < refusesUntil ? refusal : kv.txn(body, options)) as typeof kv.txn
+  const { withLock } = locksOver(new Queues({ ...kv, txn }))
+  const holds = Effect.replicateEffect(Effect.isSuccess(withLock("shop")(Effect.void)), 12, { concurrency: 12 })
+  assert.deepStrictEqual(new Set(cluster.call(id!, holds)), new Set([true]))
 })
 
 // fails-with: doomed-waiters-all-enter

@@ -10,6 +10,7 @@ import { type Guards, Op, type Ops, type TxnResult } from "../Txn.ts"
 import type { Attempt } from "./Attempt.ts"
 import type { Deadline } from "./Deadline.ts"
 import type { Store } from "./RevisionReader.ts"
+import { repeatIfShed } from "./ShedCalls.ts"
 import type { TransactionError } from "./TransactionCalls.ts"
 import { toOp, withoutKeptLease } from "./Write.ts"
 
@@ -62,7 +63,7 @@ export const checkOwnGuards = (kv: Store, guards: Guards, deadline: Deadline): E
   Effect.forEach(guards, (guard) => {
     const txn = { if: [guard], else: "key" in guard ? [Op.get(guard.key)] : [] }
     return Effect.flatMap(
-      Effect.mapError(kv.txn(txn, { timeout: deadline.timeout() }), explain),
+      Effect.mapError(repeatIfShed(deadline, () => kv.txn(txn, { timeout: deadline.timeout() })), explain),
       ({ responses, revision, succeeded }) =>
         succeeded ? Effect.void : Effect.fail(new CompareFailed({ current: responses[0] ?? null, revision }))
     )

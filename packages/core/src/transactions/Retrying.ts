@@ -13,6 +13,7 @@ import { Attempt } from "./Attempt.ts"
 import { checkOwnGuards, prepareCommit, sendCommit } from "./Commit.ts"
 import { Deadline } from "./Deadline.ts"
 import type { Store } from "./RevisionReader.ts"
+import { repeatIfShed } from "./ShedCalls.ts"
 import type { TransactionError } from "./TransactionCalls.ts"
 import { TransactionObserver } from "./TransactionObserver.ts"
 import { Turn } from "./Turn.ts"
@@ -50,7 +51,8 @@ const repeat = Effect.fnUntraced(function*<A, E, R>(
     // A commit just before the deadline would end a series of clear conflicts with an unknown outcome.
     const reserveMs = runs === 1 ? 0 : turn.reserveMs
     if (deadline.left() <= reserveMs) return yield* late(runs, turn)
-    const { revision, succeeded } = yield* turn.commit(commit, (whole) => sendCommit(kv, whole, deadline))
+    const send = () => turn.commit(commit, (whole) => sendCommit(kv, whole, deadline))
+    const { revision, succeeded } = yield* repeatIfShed(deadline, send, () => turn.leaveLines())
     if (succeeded) {
       for (const collection of attempt.collections) yield* collection.warnOfDroppedField()
       return exit.value

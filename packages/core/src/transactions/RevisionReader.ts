@@ -8,6 +8,7 @@ import type { Revision } from "../domain/Position.ts"
 import { outsideOfRun } from "../requests/slips/FiberCalls.ts"
 import type { Deadline } from "./Deadline.ts"
 import type { ReadSet } from "./ReadSet.ts"
+import { repeatIfShed } from "./ShedCalls.ts"
 
 export type Store = Pick<DistKv["Service"], "getMany" | "list" | "txn">
 
@@ -85,7 +86,9 @@ export class RevisionReader {
   private read<A extends ReadInfo>(
     call: (options: AtRevision & CallOptions) => Effect.Effect<A, ReadError | Compacted>
   ): Effect.Effect<A, ReadError | Compacted> {
-    return Effect.mapBoth(outsideOfRun(() => call({ atRevision: this.revision, timeout: this.deadline.timeout() })), {
+    const { deadline } = this
+    const send = () => outsideOfRun(() => call({ atRevision: this.revision, timeout: deadline.timeout() }))
+    return Effect.mapBoth(repeatIfShed(deadline, send), {
       onSuccess: (result) => {
         this.revision ??= result.revision
         return result

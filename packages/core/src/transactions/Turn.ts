@@ -160,8 +160,14 @@ export class Turn {
     })
   }
 
-  end(): Effect.Effect<unknown> {
+  /** Lets the rivals in this process go on. If the function runs again, it queues anew. */
+  leaveLines(): void {
     if (this.place !== null) this.rivals.lines.leave(this.place)
+    this.place = null
+  }
+
+  end(): Effect.Effect<unknown> {
+    this.leaveLines()
     return this.stored.length === 0 ? Effect.void : Effect.forkDetach(Effect.ignore(this.remove(this.stored)))
   }
 

@@ -1,7 +1,7 @@
 /** The loads over HTTP and etcd's gRPC. Answers are read but not decoded, so that callers can offer more. */
 import { randomInt } from "node:crypto"
 import { Agent, type IncomingMessage, request } from "node:http"
-import { connect, constants } from "node:http2"
+import { type ClientHttp2Session, connect, constants } from "node:http2"
 import { json } from "node:stream/consumers"
 import { finished } from "node:stream/promises"
 import { setTimeout as sleep } from "node:timers/promises"
@@ -43,17 +43,23 @@ const encodeMessage = (fields: Fields): Buffer => {
 
 const grpcCodes: Readonly<Record<string, string>> = { 4: "DeadlineExceeded", 8: "ResourceExhausted", 14: "Unavailable" }
 
+const openSession = (url: string): ClientHttp2Session => {
+  const windowBytes = 2 ** 24
+  const session = connect(url, { maxSessionMemory: 4096, settings: { initialWindowSize: windowBytes } })
+  session.on("connect", () => session.setLocalWindowSize(windowBytes))
+  return session.on("error", (error) => console.error(`etcd's connection: ${error.message}`))
+}
+
 /** Calls have distkv's default deadline, and are cancelled then, as by etcd's own client. */
 export const connectEtcd = (
   url: string
 ): { readonly calls: Readonly<Record<string, Call>>; readonly close: () => void } => {
-  const windowBytes = 2 ** 24
-  const session = connect(url, { maxSessionMemory: 4096, settings: { initialWindowSize: windowBytes } })
-  session.on("connect", () => session.setLocalWindowSize(windowBytes))
-  session.on("error", (error) => console.error(`etcd's connection: ${error.message}`))
+  let session = openSession(url)
   const send = (path: string, fields: Fields, ms: number = 5000): Promise<void> =>
     new Promise((resolve, reject) => {
       const headers = { ":method": "POST", ":path": path, "content-type": "application/grpc", "grpc-timeout": `${ms}m` }
+      // A flood of cancelled calls can break the connection, and gRPC's clients then connect again.
+      if (session.closed || session.destroyed) session = openSession(url)
       const stream = session.request(headers)
       const settle = (status: string): void => {
         clearTimeout(timer)

@@ -1,24 +1,23 @@
 /** `lock`, `tryLock` and `withLock`. */
 import { Effect, Exit, type Latch, Option, Scope } from "effect"
+import type { InvalidRequest } from "../DistKvError.ts"
 import type { LockOptions, Recipes } from "../DistKvRecipes.ts"
-import { checkOptions, checkTerms } from "./Arguments.ts"
+import { checkOptions, checkTerms, type Terms } from "./Arguments.ts"
 import { admitBody, runBody } from "./Body.ts"
 import { readPermits } from "./Contenders.ts"
 import { hold, inOwnScope } from "./Hold.ts"
-import { claimLock, lockTimeout, type Queues } from "./Queues.ts"
+import { type Claim, claimLock, lockTimeout, type Queues } from "./Queues.ts"
 import { now, sleepUntil } from "./Store.ts"
 import { findWaitLeft } from "./waiting/WaitJitter.ts"
 
 const tryNames = ["ttl", "permits", "timeout"]
 const lockNames = [...tryNames, "wait"]
 
-const checkRequest = Effect.fnUntraced(
-  function*(name: string, options: LockOptions | undefined, names: ReadonlyArray<string>) {
-    yield* checkOptions(options, names)
-    const terms = yield* checkTerms(options)
-    return { terms, claim: yield* claimLock(name, terms.permits) }
-  }
-)
+const checkLockOptions = (
+  options: LockOptions | undefined,
+  names: ReadonlyArray<string>
+): Effect.Effect<Terms, InvalidRequest> =>
+  Effect.suspend(() => Effect.flatMap(checkOptions(options, names), () => checkTerms(options)))
 
 const holdInTurn: typeof hold = (queues, claim, terms, scope) => {
   const { localWaiters } = queues
@@ -43,17 +42,27 @@ const holdInTurn: typeof hold = (queues, claim, terms, scope) => {
 }
 
 export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "withLock"> => {
+  const request = <A, E, R>(
+    name: string,
+    options: LockOptions | undefined,
+    take: (claim: Claim, terms: Terms) => Effect.Effect<A, E, R>
+  ) =>
+    Effect.flatMap(checkLockOptions(options, lockNames), (terms) =>
+      queues.shedding.unlessShed(
+        terms.timeout,
+        () => Effect.flatMap(claimLock(name, terms.permits), (claim) => take(claim, terms))
+      ))
   return {
     lock: (name, options) =>
-      Effect.flatMap(
-        checkRequest(name, options, lockNames),
-        ({ claim, terms }) =>
-          inOwnScope((scope) => Effect.map(holdInTurn(queues, claim, terms, scope), ({ lock }) => lock))
+      request(
+        name,
+        options,
+        (claim, terms) => inOwnScope((scope) => Effect.map(holdInTurn(queues, claim, terms, scope), ({ lock }) => lock))
       ),
     withLock: (name, options) => (body) =>
-      Effect.flatMap(
-        Effect.andThen(admitBody("withLock", body), checkRequest(name, options, lockNames)),
-        ({ claim, terms }) =>
+      Effect.andThen(
+        admitBody("withLock", body),
+        request(name, options, (claim, terms) =>
           Effect.acquireUseRelease(
             Scope.make(),
             (scope) =>
@@ -62,10 +71,11 @@ export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "w
                 ({ lock, protect }) => protect(runBody("withLock", body, lock))
               ),
             Scope.close
-          )
+          ))
       ),
     tryLock: Effect.fnUntraced(function*(name, options) {
-      const { claim, terms } = yield* checkRequest(name, options, tryNames)
+      const terms = yield* checkLockOptions(options, tryNames)
+      const claim = yield* claimLock(name, terms.permits)
       const deadline = (yield* now) + terms.timeout
       // Without this read, failing attempts would cost commits, and their entries could keep a free lock from everyone.
       const { queue } = yield* queues.read(claim.prefix, claim.permits === 1, terms.timeout)

@@ -90,6 +90,13 @@ export class Backlog {
     return ++this.#admitted
   }
 
+  /** True if shedding has begun, and refuses this call. Ask before preparing a call that may `enter` later. */
+  refusesEarly(now: number, timeoutMs: number): boolean {
+    if (now >= this.#shedsUntil || this.#open < shortQueue) return false
+    if (now - this.#sampledAt >= sampleMs && this.#served > 0) this.#endSample(now)
+    return this.#refuses(now, timeoutMs)
+  }
+
   /** A call has ended. It `wasServed` unless it has timed out, or was refused or cancelled. */
   leave(number: number, wasServed: boolean): void {
     if (--this.#open === 0) this.#noteEmpty()

@@ -29,6 +29,15 @@ export class LockShedding {
   #entering = 0
   #busySince = Infinity
   readonly #backlog = new Backlog(waitShare, () => this.#now)
+  readonly #endRefusal = Effect.sync(() => this.#refusing--)
+
+  /** Runs `request` unless `admit` would refuse it. Its scope and its claim would double the cost of that refusal. */
+  unlessShed<A, E, R>(timeoutMs: number, request: () => Effect.Effect<A, E, R>): Effect.Effect<A, E | Overloaded, R> {
+    if (this.#entering === 0) return request()
+    return Effect.clockWith((clock): Effect.Effect<A, E | Overloaded, R> =>
+      this.#backlog.refusesEarly(this.#now = monotonicMs(clock), timeoutMs) ? this.#refuse(timeoutMs) : request()
+    )
+  }
 
   /** Lets a contender enter its queue. Its wait for the lock is no part of that. */
   admit<A, E>(timeoutMs: number, enter: () => Effect.Effect<A, E>): Effect.Effect<A, E | Overloaded> {
@@ -36,16 +45,13 @@ export class LockShedding {
       Effect.acquireUseRelease(
         Effect.sync(() => {
           const number = this.#backlog.enter(this.#now = monotonicMs(clock), this.#timeoutMs = timeoutMs)
-          if (number === 0) this.#refusing++
-          else if (this.#entering++ === 0) this.#busySince = this.#now
+          if (number > 0 && this.#entering++ === 0) this.#busySince = this.#now
           return number
         }),
-        (number): Effect.Effect<A, E | Overloaded> =>
-          number > 0 ? enter() : Effect.delay(tooMany, Math.min(timeoutMs, delayRefusals(this.#refusing))),
+        (number): Effect.Effect<A, E | Overloaded> => number > 0 ? enter() : this.#refuse(timeoutMs),
         (number, exit) => {
           this.#now = monotonicMs(clock)
-          if (number === 0) this.#refusing--
-          else this.#leave(number, Exit.isSuccess(exit))
+          if (number > 0) this.#leave(number, Exit.isSuccess(exit))
           return Effect.void
         }
       )
@@ -58,6 +64,13 @@ export class LockShedding {
     // At the start of a burst, the refusal is due to earlier calls, and a retry may succeed.
     if (this.#now - this.#busySince < lastingMs && !this.#backlog.isShedding(this.#now, this.#timeoutMs)) return
     this.#backlog.noteMissedTurn(this.#now, this.#timeoutMs)
+  }
+
+  #refuse(timeoutMs: number): Effect.Effect<never, Overloaded> {
+    return Effect.suspend(() => {
+      const pause = Effect.sleep(Math.min(timeoutMs, delayRefusals(++this.#refusing)))
+      return Effect.flatMap(Effect.ensuring(pause, this.#endRefusal), () => tooMany)
+    })
   }
 
   #leave(number: number, hasEntered: boolean): void {

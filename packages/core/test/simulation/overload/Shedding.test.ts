@@ -1,5 +1,5 @@
 /** A node that gets more calls than it can serve. Each row that it reads takes some of its time. */
-import { DistKv } from "@distkv/core"
+import { DistKv, LockHolder } from "@distkv/core"
 import { SimCluster } from "@distkv/simulator"
 import { leaderOf, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, it } from "@effect/vitest"
@@ -61,13 +61,19 @@ it.each(loads)("an excess is refused without an effect, and the rest keeps its r
   assert.strictEqual(cluster.call(id, kv.list({ limit: 1, count: true })).count, keys)
 })
 
-// fails-with: excess-locks-reach-the-store
+// fails-with: excess-locks-reach-the-store, shed-locks-are-prepared
 it("an excess of locks is refused before their txns are made, and a held lock stays", () => {
   const { cluster, id, kv } = startSlow()
   const held = cluster.fork(id, kv.withLock("held", { ttl: "10s" })(Effect.never))
   const began = cluster.now
   const ends: Array<string> = []
   let started = 0
+  let claims = 0
+  const holder = {
+    get pid(): number {
+      return ++claims
+    }
+  }
   const take = (n: number) =>
     Effect.match(kv.withLock(`order-${n}`, { wait: "2s" })(Effect.void), {
       onSuccess: () => ends.push("success"),
@@ -78,11 +84,13 @@ it("an excess of locks is refused before their txns are made, and a held lock st
       while (started < (cluster.now - began) / 6) yield* Effect.forkDetach(take(started++))
     }
   })
-  cluster.fork(id, offer)
+  cluster.fork(id, Effect.provideService(offer, LockHolder, holder))
   cluster.run(12_000)
-  ends.length = 0
+  ends.length = claims = 0
   cluster.run(8000)
   assert.sameMembers([...new Set(ends)], ["success", "this process asks for locks faster than they are served"])
+  assert.isAbove(claims, 0)
+  assert.isAtMost(claims, ends.filter((end) => end === "success").length)
   assert.isUndefined(held.pollUnsafe())
   ends.length = 0
   cluster.call(id, Effect.all(Arr.makeBy(30, take), { concurrency: "unbounded" }))

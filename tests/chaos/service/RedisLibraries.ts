@@ -58,7 +58,9 @@ const awaitPort = (address: string): Promise<boolean> =>
   }, 200)
 
 class Libraries {
-  readonly #counts = { added: 0, failed: 0, completed: 0, endedInCuts: 0, errors: 0, closedSubscribers: 0 }
+  readonly #counts = { added: 0, failed: 0, completed: 0, endedInCuts: 0, errors: 0 }
+  /** For each program, the cuts of its replica since its start. Each may close its subscriber once. */
+  readonly #cuts = all.map(() => 0)
   readonly #service: Service
   /** The processes with the libraries. Under `distkv/register`, they are the replicas themselves. */
   readonly #programs: ReadonlyArray<Replica>
@@ -103,6 +105,7 @@ class Libraries {
       network.silence(victim, other)
       network.silence(other, victim)
     }
+    this.#cuts[victim]!++
     const began = Date.now()
     await Promise.all([this.#ask("/release"), sleep(outageMs)])
     const { progress, released } = (await this.#ask())[victim]!
@@ -131,22 +134,23 @@ class Libraries {
       this.#counts.completed += completed!
       this.#counts.failed += failed!
     }
-    this.#counts.errors += sum(reports.map(({ errors }) => errors))
-    this.#counts.closedSubscribers += sum(reports.map(({ closedSubscribers }) => closedSubscribers))
+    for (const [i, { closedSubscribers, errors }] of reports.entries()) {
+      this.#counts.errors += errors + Math.max(0, closedSubscribers - this.#cuts[i]!)
+    }
+    this.#cuts.fill(0)
     await client!.flushall()
     this.#checkAlive()
     await Promise.all([...this.#processes].map((one) => one.kill()))
   }
 
   judge(launcher: string): ReadonlyArray<Figure> {
-    const { added, closedSubscribers, completed, endedInCuts, errors, failed } = this.#counts
+    const { added, completed, endedInCuts, errors, failed } = this.#counts
     return [
       info(`${launcher}: jobs`, added, ""),
       atMost(`${launcher}: stored as failed`, failed, 0, ""),
       atMost(`${launcher}: added twice`, completed + failed - added, 0, ""),
       atLeast(`${launcher}: ended while cut off`, endedInCuts, 2 * queues.length * handlersPerQueue, ""),
-      atMost(`${launcher}: closed subscribers in two cuts`, closedSubscribers, 2, ""),
-      atMost(`${launcher}: other error events`, errors, 0, "")
+      atMost(`${launcher}: error events, except of subscribers that were cut off`, errors, 0, "")
     ]
   }
 

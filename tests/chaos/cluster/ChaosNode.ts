@@ -93,9 +93,9 @@ export class ChaosNode {
     await this.exchange({ _tag: "StopLoad" }, "LoadStopped")
   }
 
-  /** Writes bulk values through this node at full speed. Returns the number of retries. */
+  /** Writes bulk values through this node at full speed. Returns how many have failed. */
   async fill(keys: number, bytes: number): Promise<number> {
-    return (await this.exchange({ _tag: "Fill", keys, bytes }, "Filled")).retries
+    return (await this.exchange({ _tag: "Fill", keys, bytes }, "Filled")).failed
   }
 
   /** Makes the node collect its garbage, and measures what remains. */

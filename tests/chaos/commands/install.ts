@@ -141,9 +141,10 @@ const run = async (
   if (victim === undefined) throw new Error("install needs more than one node")
   await victim.kill()
   const filling = performance.now()
-  const retries = await leader.fill(keys, value)
+  const failed = await leader.fill(keys, value)
+  if (failed > 0) throw new Error(`${failed} of the ${keys} writes that fill the store have failed`)
   const filled = (performance.now() - filling) / 1000
-  console.log(`  ${keys} values in ${filled.toFixed(0)} s (${retries} retries); ${victim.id} is down`)
+  console.log(`  ${keys} values in ${filled.toFixed(0)} s; ${victim.id} is down`)
   const serving = cluster.nodes.filter((node) => node !== victim)
   for (const node of serving) {
     const writesPerSecond = writes / serving.length

@@ -83,5 +83,5 @@ export type FromClients =
   | { readonly _tag: "LoadStopped" }
   | ({ readonly _tag: "Seen" } & Seen)
   | ({ readonly _tag: "Held" } & HeldKey)
-  | { readonly _tag: "Filled"; readonly retries: number }
+  | { readonly _tag: "Filled"; readonly failed: number }
   | { readonly _tag: "Reply"; readonly id: number; readonly status: number; readonly body: string }

@@ -1,6 +1,5 @@
 /** Fills a store with large values, each of which can be computed from its key. */
 import { createHash } from "node:crypto"
-import { setTimeout as sleep } from "node:timers/promises"
 
 const concurrency = 8
 
@@ -13,24 +12,20 @@ export const bulkValue = (n: number, bytes: number): Buffer => {
   return Buffer.alloc(bytes, block)
 }
 
-/** Writes the values 0 to `keys - 1`, each until it is acknowledged. Returns the number of retries. */
+/** Writes the values 0 to `keys - 1`. Returns how many of those writes have failed. */
 export const fill = async (
   keys: number,
   bytes: number,
   put: (key: string, value: Buffer) => Promise<boolean>
 ): Promise<number> => {
   let next = 0
-  let retries = 0
+  let failed = 0
   const work = async (): Promise<void> => {
     while (next < keys) {
       const n = next++
-      const value = bulkValue(n, bytes)
-      while (!await put(bulkKey(n), value)) {
-        retries++
-        await sleep(100)
-      }
+      if (!await put(bulkKey(n), bulkValue(n, bytes))) failed++
     }
   }
   await Promise.all(Array.from({ length: concurrency }, work))
-  return retries
+  return failed
 }

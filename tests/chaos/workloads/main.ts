@@ -239,7 +239,7 @@ process.on("message", (message: ToClients) => {
     case "StopLoad":
       return void (isStopped = true)
     case "Fill":
-      return void fill(message.keys, message.bytes, put).then((retries) => send({ _tag: "Filled", retries }))
+      return void fill(message.keys, message.bytes, put).then((failed) => send({ _tag: "Filled", failed }))
     case "Request":
       return void forward(message)
     case "Watch":

@@ -16,6 +16,8 @@ const script = 'ruby -S puma --environment production --bind "tcp://127.0.0.1:$P
   'python3 -m celery --app tasks worker --concurrency 4 --hostname "worker$$" & wait -n; kill $(jobs -p); exit 1'
 const kinds = Array.from({ length: 13 }, (_, i) => i % 4 === 3 ? "freeze" as const : "kill" as const)
 const freezeMs = 6000
+/** Rails waits a second for its cache. So calls time out until another owner serves, well before the freeze ends. */
+const takeoverMs = 5000
 
 /** A time in which one replica was not healthy. Replicas are known by their HTTP ports. */
 interface Fault {
@@ -35,7 +37,9 @@ const audit = (project: string, faults: ReadonlyArray<Fault>): ReadonlyArray<Fig
   const { broadcast = [], error = [], task = [] } = Object.groupBy(readEvents(project), ({ event }) => event!)
   const findFault = (at: number): Fault | undefined => faults.find(({ from, to }) => from <= at && at <= to)
   const errors = error.filter(({ at, port }) => findFault(at)?.port !== port)
-  const inFreezes = errors.filter(({ at }) => findFault(at)?.kind === "freeze").length
+  const freezes = faults.filter(({ kind }) => kind === "freeze")
+  const inTakeovers =
+    errors.filter(({ at }) => freezes.some(({ from }) => from <= at && at <= from + takeoverMs)).length
   const runs = [...Map.groupBy(task, ({ detail }) => detail).values()]
   const repeated = runs.filter(([first, second]) =>
     second !== undefined &&
@@ -45,8 +49,8 @@ const audit = (project: string, faults: ReadonlyArray<Fault>): ReadonlyArray<Fig
     atLeast("broadcasts that Action Cable has got", broadcast.length, faults.length, ""),
     atLeast("tasks of Celery", runs.length, faults.length, ""),
     atMost("tasks of healthy replicas that ran twice", repeated.length, 0, ""),
-    atMost("cache errors of healthy replicas, except during freezes", errors.length - inFreezes, 0, ""),
-    info("those during freezes", inFreezes, "")
+    info(`cache errors of healthy replicas in the first ${takeoverMs} ms of a freeze`, inTakeovers, ""),
+    atMost("their other cache errors", errors.length - inTakeovers, 0, "")
   ]
 }
 

@@ -57,6 +57,8 @@ export class LeaseKeeper {
   readonly downtime: Downtime | null
   /** True until the keys that have ended during a downtime are deleted. No call is served before. */
   holdsCalls: boolean
+  /** False until this leader knows the time. */
+  hasBegun = false
   private readonly node: NodeState
   private readonly storeClock: StoreClock
   private readonly term: Term
@@ -68,7 +70,6 @@ export class LeaseKeeper {
   private early: Array<LeaseRequest> = []
   /** Confirmed requests that wait until the entry at `index` is applied. */
   private held: Array<{ readonly request: LeaseRequest; readonly index: number }> = []
-  private hasBegun = false
   /** The leases that are taken over from the leader before. */
   private inherited: Iterator<Lease> | null = null
   /** Leases that were due when `round` began. */
@@ -123,16 +124,11 @@ export class LeaseKeeper {
       node.machine.ends.nextEnd <= storeClock.time(now)
   }
 
-  /**
-   * Makes sure that the log has the present time before a key is set with a time to live. Returns false if this leader
-   * does not know the time yet.
-   */
-  tellTime(record: Uint8Array): boolean {
-    if (!this.hasBegun) return false
+  /** Makes sure that the log has the present time before a key is set with a time to live. It needs `hasBegun`. */
+  tellTime(record: Uint8Array): void {
     const ms = this.clock
     const grainMs = this.storeClock.test !== null ? 1 : isCounting(record) ? windowGrainMs : clockGrainMs
     if (ms - this.loggedMs >= grainMs) this.advance(ms, 0)
-    return true
   }
 
   /** The node closes. The time since the last entry would be lost if the other nodes close too. */

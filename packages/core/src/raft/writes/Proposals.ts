@@ -11,7 +11,7 @@ import type { PendingWrite } from "./PendingWrite.ts"
 interface LeaderParts {
   readonly catchingUp: Pick<CatchingUp, "spend">
   readonly health: Pick<LeaderHealth, "offer">
-  readonly leases: Pick<LeaseKeeper, "tellTime">
+  readonly leases: Pick<LeaseKeeper, "hasBegun" | "tellTime">
   readonly log: LeaderLog
   readonly replication: Pick<Replication, "awaited">
 }
@@ -20,8 +20,8 @@ export class Proposals {
   private readonly node: Pick<NodeState, "diskSpace" | "now" | "parts" | "writes">
   private readonly leader: LeaderParts
   private readonly holdsAll: () => boolean
-  /** True if a write was parked before it could try to pass those that wait for memory. */
-  private hasUnjudged = false
+  /** True if a write was parked before it could try to pass those that wait for memory, as before the election. */
+  private hasUnjudged = true
 
   /** `holdsAll` is true while no write at all may enter the log. */
   constructor(node: Proposals["node"], leader: LeaderParts, holdsAll: () => boolean) {
@@ -44,8 +44,9 @@ export class Proposals {
     if (write.deadline <= node.now) return
     // A write that would be refused waits for a successor with space, which need not wait for the next heartbeat.
     if (node.diskSpace.isFull) health.offer()
-    const waits = this.mustWait(write)
-    if (waits || (needsClock(write.record) && !leases.tellTime(write.record))) return node.writes.park(write)
+    const isTimed = needsClock(write.record)
+    if (this.mustWait(write, isTimed && !leases.hasBegun)) return node.writes.park(write)
+    if (isTimed) leases.tellTime(write.record)
     const answeredAt = log.answerEmptyClaim(write)
     if (answeredAt === null && !log.take(write)) return
     if (answeredAt === null) catchingUp.spend(write.record.length)
@@ -58,9 +59,9 @@ export class Proposals {
     for (const write of this.node.writes.takeParked()) if (write.phase === "Parked") this.propose(write)
   }
 
-  private mustWait(write: PendingWrite): boolean {
+  private mustWait(write: PendingWrite, lacksClock: boolean): boolean {
     const { memory } = this.leader.log
-    const holdsAll = this.holdsAll()
+    const holdsAll = lacksClock || this.holdsAll()
     const isBehind = this.node.writes.parkedCount > 0
     if (!holdsAll && memory.holdsWrites && !(isBehind && this.hasUnjudged)) return !memory.letsOvertake(write)
     // Without a comparison of their keys, no write passes a parked one.

@@ -214,3 +214,16 @@ it("a small write that has waited for the leader's disk still passes the import"
   assert.isTrue(isDone(paused))
   assert.strictEqual(tagOf(paused.pollUnsafe()!), "success")
 })
+
+// fails-with: inherited-small-writes-wait-for-memory, timed-small-writes-wait-for-memory
+it.each([undefined, 60_000])("so does one that has waited for an election (ttl: %s)", (ttl) => {
+  const cluster = slowCheckpoints(startStore(3, () => bound), 6000)
+  const [leader, followers] = [cluster.leader()!, followersOf(cluster)]
+  for (const id of followers) cluster.call(id, set(id, "opens the node's session"))
+  for (let batch = 0; batch < 12; batch++) cluster.fork(followers[0]!, setBatch(batch))
+  cluster.run(500)
+  cluster.crash(leader)
+  const calls = followers.map((id) => cluster.fork(id, Effect.flatMap(DistKv, (kv) => kv.set(id, "v", { ttl }))))
+  cluster.until("the small writes end", () => calls.every(isDone), 10_000)
+  assert.deepStrictEqual(calls.map((call) => tagOf(call.pollUnsafe()!)), ["success", "success"])
+})

@@ -136,7 +136,8 @@ const placeFields = <A, In>(
   const place = ({ path, value }: Field, unwritten: unknown, cause: LossCause): ReadonlyArray<Field> => {
     const found = places.find(path)
     if (found === "removed" || (found !== "unmatched" && readAt(after, found) !== unwritten)) return []
-    if (keeps && cause !== "untried" && found !== "unmatched") return [{ path: found, value }]
+    const isCertain = cause !== "untried" && found !== "unmatched" && !places.isAmbiguous(path)
+    if (keeps && isCertain) return [{ path: found, value }]
     losses.note(cause, path)
     return []
   }

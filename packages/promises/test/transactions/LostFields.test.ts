@@ -82,6 +82,15 @@ it.each<[string, unknown, string, string, string | null, RegExp?]>([
     "{p:[],q:[{a:1,n:7}]}",
     /"p\.1\.x"/
   ],
+  [
+    "an equal element in the place of a moved one",
+    board,
+    `{p:${two}}`,
+    "{p:[{a:1},#p1],q:[#p0]}",
+    "{p:[{a:1},{a:2,x:2}],q:[{a:1}]}",
+    /"p\.0\.x"/
+  ],
+  ["an element in two arrays", board, `{p:${two}}`, "{p:[#p0,#p1],q:[#p0]}", `{p:${two},q:[{a:1}]}`],
   ["a changed element in another array", board, `{p:${two}}`, "{p:[],q:[{a:3}]}", null, /"p\.0\.x"/],
   ["an element that replaces a field", board, `{p:${two},one:{a:3}}`, "{one:#p1}", "{one:{a:2}}", /"p\.1\.x"/],
   ["a field that becomes an element", board, "{one:{a:1,x:1}}", "{p:[{a:1}]}", null, /"one\.x"/],
@@ -173,6 +182,15 @@ it("a transaction knows the elements of each of its reads of a key", async () =>
     own.set("k", [(await own.get("k"))![1]!, (await own.list()).entries[0]!.value[0]!])
   })
   assert.strictEqual((await kv.get("v/k"))?.text(), toJson("[{a:2,x:2},{a:1,x:1}]"))
+})
+
+it("an element that is changed in place, and replaces an equal one of another array, causes a warning", async () => {
+  const { kv, warnings } = await openWithWarnings()
+  await kv.set("v/k", toJson("{p:[{a:1,x:1}],q:[{a:2}]}"))
+  await kv.collection("v/", board, { keepUnknownFields: true })
+    .update("k", ({ p }) => ({ p: [], q: [Object.assign(p![0]!, { a: 2 })] }))
+  assert.strictEqual((await kv.get("v/k"))?.text(), toJson("{p:[],q:[{a:2}]}"))
+  assert.match(warnings.join(), /"p\.0\.x"/)
 })
 
 it("an element that gets a random default loses its fields with a warning", async () => {

@@ -26,7 +26,7 @@ interface Arrays {
 const isLeaf = (value: unknown): boolean => !Array.isArray(value) && !isPlainObject(value)
 
 /** The new index of each stored element. */
-export const matchElements = ({ after, before, origins, stored }: Arrays): ReadonlyArray<number | Absence> => {
+export const matchElements = ({ after, before, origins, stored }: Arrays): Array<number | Absence> => {
   const places = new Map<number, number | Absence>()
   origins.forEach((from, to) => {
     if (from === undefined || from === fromOtherArray || places.has(from)) return

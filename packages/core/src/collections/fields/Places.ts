@@ -20,8 +20,15 @@ export class Places {
   private readonly after: unknown
   private readonly layouts: Layouts
   private readonly matches = new Map<unknown, ReadonlyArray<number | Absence>>()
+  /** The stored paths of the elements that are in another array now, while an equal new object has their place. */
+  private readonly replaced = new Set<string>()
   /** Many writes need none of these. */
-  private readonly cache: { newObjects?: NewObjects; origins?: Origins; untouched?: ReadonlyMap<string, Path> } = {}
+  private readonly cache: {
+    newObjects?: NewObjects
+    origins?: Origins
+    returned?: ReadonlyMap<string, ReadonlyArray<Path>>
+    untouched?: ReadonlyMap<string, Path>
+  } = {}
 
   constructor(stored: Stored, after: unknown, layouts: Layouts) {
     this.stored = stored
@@ -41,12 +48,28 @@ export class Places {
     return found === "removed" && this.newObjects.mayHold(path) ? "unmatched" : found
   }
 
+  /**
+   * True if the element with this field may be either of two objects: the given one in another array, or an equal new
+   * one in its place. Call it after `find`.
+   */
+  isAmbiguous(path: Path): boolean {
+    return this.replaced.size > 0 && path.some((_, i) => this.replaced.has(JSON.stringify(path.slice(0, i + 1))))
+  }
+
   get newObjects(): NewObjects {
     return this.cache.newObjects ??= new NewObjects(this.stored, this.after, this.untouched.values())
   }
 
   private get origins(): Origins {
     return this.cache.origins ??= findOrigins(this.layouts)
+  }
+
+  /** The given paths of the elements that the function has returned, changed or not, by the array that had them. */
+  private get returned(): ReadonlyMap<string, ReadonlyArray<Path>> {
+    return this.cache.returned ??= Map.groupBy(
+      [...this.origins.values()].flat().filter((from) => from !== undefined),
+      (from) => JSON.stringify(from.slice(0, -1))
+    )
   }
 
   /** The new path of each given element that the function has returned unchanged, in any array, by its stored path. */
@@ -74,8 +97,8 @@ export class Places {
 
   private match(path: Path, newPath: Path, after: ReadonlyArray<unknown>): ReadonlyArray<number | Absence> {
     const elements = readAt(this.stored.json, path) as ReadonlyArray<unknown>
-    let places = this.matches.get(elements)
-    if (places !== undefined) return places
+    const cached = this.matches.get(elements)
+    if (cached !== undefined) return cached
     const toTexts = (array: unknown): ReadonlyArray<string> => (array as Array<unknown>).map((one) => toCanonical(one))
     const known = toTexts(readAt(this.stored.known, path))
     const before = this.hasView(path) ? toTexts(readAt(this.stored.view, path)) : known
@@ -84,14 +107,26 @@ export class Places {
     const given = (this.origins.get(JSON.stringify(newPath)) ?? []).map((from) =>
       from && (JSON.stringify(from.slice(0, -1)) === JSON.stringify(path) ? Number(from.at(-1)) : fromOtherArray)
     )
-    places = matchElements({
+    const places = matchElements({
       stored: elements,
       before,
       after: toTexts(after).map((text) => readings.get(text) ?? text),
       origins: given.length === after.length ? this.toStoredIndexes(path, given, known) : []
     })
+    for (const index of this.toStoredIndexes(path, this.listDeparted(path, given), known)) {
+      if (index === undefined) continue
+      if (typeof places[index] === "number") this.replaced.add(JSON.stringify([...path, index]))
+      else places[index] = "unmatched"
+    }
     this.matches.set(elements, places)
     return places
+  }
+
+  /** The given indexes of the elements of this array that the function has returned only in other arrays. */
+  private listDeparted(path: Path, remaining: ReadonlyArray<number | undefined>): ReadonlyArray<number> {
+    const stayed = new Set(remaining)
+    const returned = this.returned.get(JSON.stringify(path)) ?? []
+    return returned.map((from) => Number(from.at(-1))).filter((index) => !stayed.has(index))
   }
 
   /** If the schema sorts or filters an array, a given element stems from the only stored one that equals it. */

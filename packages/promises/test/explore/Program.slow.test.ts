@@ -6,7 +6,7 @@ import { tmpdir } from "node:os"
 import { dirname, join } from "node:path"
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises"
 import { queryObjects } from "node:v8"
-import { afterAll, expect, it } from "vitest"
+import { afterAll, expect, it, onTestFinished, vi } from "vitest"
 import { open } from "../../src/index.ts"
 import {
   type App,
@@ -192,6 +192,20 @@ it.each(["process.exit()", "kv.close()"])(
     expect(await collect(entry, act, play(call(), restart(1100), call(1200)))).toEqual([["no", 2025], ["yes", 2025]])
   }
 )
+
+it("ends only the process that exits once its server has closed", async () => {
+  const entry = writeServer('res.end("up")', 'process.on("SIGTERM", () => server.close(() => process.exit(0)))')
+  const onUncaught = vi.fn()
+  process.on("uncaughtExceptionMonitor", onUncaught)
+  onTestFinished(() => void process.off("uncaughtExceptionMonitor", onUncaught))
+  expect(await collect(entry, getText, play(call(), restart(1100), call(1200)))).toEqual(["up", "up"])
+  expect(onUncaught).not.toHaveBeenCalled()
+})
+
+it.each(["process.nextTick", "queueMicrotask"])("fails the run for an error in a callback of %s", async (defer) => {
+  const entry = writeModule(`export const act = () => ${defer}(() => { throw new Error("lost") })`)
+  await expect(collect(entry)).rejects.toThrow(/^nothing has caught Error: lost/)
+})
 
 it("gives errors to the program's listeners, unless they are bugs", async () => {
   const entry = writeModule(`const seen = []

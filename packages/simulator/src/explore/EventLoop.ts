@@ -94,6 +94,22 @@ const silence = (timer: NodeTimer): Undo => {
   }
 }
 
+/**
+ * Gives the error of a `nextTick` or `queueMicrotask` callback to its simulated process, since Node would end the real
+ * one. A tick has its callback already, while a microtask gets it later.
+ */
+const catchErrors = (owner: Owner, task: { readonly callback?: Callback }): void => {
+  let { callback } = task
+  const guarded: Callback = (...args) => {
+    try {
+      callback!(...args)
+    } catch (error) {
+      owner.onUncaught(error)
+    }
+  }
+  Object.defineProperty(task, "callback", { get: () => guarded, set: (given: Callback) => void (callback = given) })
+}
+
 export class EventLoop {
   /** True if the user's code has run since the last `flush`, and may have left microtasks. */
   hasRun: boolean = false
@@ -200,6 +216,7 @@ export class EventLoop {
     const owner = type === "PROMISE" ? undefined : currentOwner.getStore()
     if (owner === undefined) return
     if (type === "Timeout" || type === "Immediate") this.#adopt(owner, resource as NodeTimer)
+    else if (type === "TickObject" || type === "Microtask") catchErrors(owner, resource)
     else if (type === "ZLIB") adoptZlibHandle(resource)
     else if (isCryptoJob(type)) adoptCryptoJob(resource, this.waitFor)
     else if (realIo.has(type)) owner.onRealIo(realIo.get(type)!)

@@ -13,7 +13,7 @@ export interface Owner {
   /** Runs a timer's callback now, later or never. */
   readonly runTask: (task: () => void) => void
   readonly drawRandom: () => Prng
-  /** For an error that a timer has thrown, or a rejection that nobody has handled. */
+  /** For an error that a callback has thrown, or a rejection that nobody has handled. */
   readonly onUncaught: (error: unknown, promise?: unknown) => void
   readonly onRealIo: (what: string) => void
 }

@@ -207,6 +207,15 @@ it.each(["process.nextTick", "queueMicrotask"])("fails the run for an error in a
   await expect(collect(entry)).rejects.toThrow(/^nothing has caught Error: lost/)
 })
 
+it("keeps a program's log from pushing its store calls out of the story", async () => {
+  const entry = writeModule(`const log = (when) => { for (let i = 0; i < 15; i++) console.log(when, i) }
+    export const act = async () => (log("before"), await kv.get("cause"), log("after"))`)
+  const service = program<Parameters<Act>[0]["module"]>(entry)
+  const test = { service, actions: { act: callExport }, verify: () => false }
+  const { message } = await catchFailure(explore(() => test, play(call())))
+  expect(message).toMatch(/# before 0\n.*get cause → nothing\n.*# after 14\n/s)
+})
+
 it("gives errors to the program's listeners, unless they are bugs", async () => {
   const entry = writeModule(`const seen = []
     process.on("unhandledRejection", (error) => seen.push(error.message))

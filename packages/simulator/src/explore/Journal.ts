@@ -12,8 +12,8 @@ export interface Ending {
 }
 
 export interface Happening extends Omit<Ending, "isOk"> {
-  /** `work` is the body of a job, a lock or a leadership. */
-  readonly kind: "call" | "store" | "work" | "note" | "fault" | "failure"
+  /** `work` is the body of a job, a lock or a leadership. `output` is what a program has printed. */
+  readonly kind: "call" | "store" | "work" | "note" | "output" | "fault" | "failure"
   /** Null for the whole cluster. */
   readonly node: string | null
   end?: Ending

@@ -19,7 +19,8 @@ main { display: grid; font: 13px/1.4 ui-monospace, monospace; border-bottom: 1px
 .lane { border-left: 1px solid var(--rule) } .later { border-top: 1px dashed #888 }
 .time { padding: .25rem .7rem; text-align: right; color: var(--dim) } small { display: block }
 .line { padding: .25rem .5rem .25rem 2rem; overflow-wrap: anywhere; unicode-bidi: isolate }
-.call, .fault, .failure { font-weight: bold } .store, .note { padding-left: 3rem } .note { font-style: italic }
+.call, .fault, .failure { font-weight: bold }
+.store, .note, .output { padding-left: 3rem } .note, .output { font-style: italic }
 .store { color: var(--dim) } .work { color: var(--work) } .ok { color: var(--ok) } .failed { color: var(--failed) }
 .fault { color: var(--red) } .band { background: #e5484d22 }
 .failure { margin: .3rem .3rem .3rem 2rem; padding: .4rem .6rem; color: white; background: #b3261e; border-radius: 4px }

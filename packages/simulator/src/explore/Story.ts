@@ -33,7 +33,10 @@ const toLines = (happening: Happening): ReadonlyArray<Line> => {
 
 const isStep = ({ happening: { kind } }: Line): boolean => kind === "call" || kind === "fault" || kind === "failure"
 
-/** Steps come first, then the lines near them, above all notes and writes. Repeated lines, such as polls, come last. */
+/**
+ * Steps come first, then the lines near them, above all notes and writes. Repeated lines, such as polls, come last, and
+ * so does a program's output, which may have several lines for each request.
+ */
 const rankLines = (lines: ReadonlyArray<Line>): ReadonlyArray<number> => {
   const anchors = lines.flatMap((line, i) => isStep(line) ? [i] : [])
   const seen = new Set<string>()
@@ -43,7 +46,8 @@ const rankLines = (lines: ReadonlyArray<Line>): ReadonlyArray<number> => {
     seen.add(`${node} ${line.text}`)
     const distance = Math.min(...anchors.map((anchor) => Math.abs(anchor - i)))
     const isWrite = kind === "store" && !/^(get|list|watch)/.test(line.text)
-    return kind === "failure" ? -1 : distance * (isRepeated ? 10 : 1) / (kind === "note" || isWrite ? 3 : 1)
+    const isMinor = isRepeated || kind === "output"
+    return kind === "failure" ? -1 : distance * (isMinor ? 10 : 1) / (kind === "note" || isWrite ? 3 : 1)
   })
 }
 
@@ -74,6 +78,7 @@ const marks: Readonly<Record<Happening["kind"], string>> = {
   work: "  ",
   store: "  ",
   note: "  # ",
+  output: "  # ",
   fault: "** ",
   failure: "!! "
 }

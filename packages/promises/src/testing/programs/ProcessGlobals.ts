@@ -54,7 +54,7 @@ const replaceEndings = (): ReadonlyArray<Undo> => [
 
 /** Stacks are left out: they are long, and differ between test runners. */
 const tell = ({ owner }: Program, text: string): void => {
-  if (!owner.isOver) owner.parts.journal.begin("note", owner.host.label, text.replace(/\n\s+at .*/g, "").trimEnd())
+  if (!owner.isOver) owner.parts.journal.begin("output", owner.host.label, text.replace(/\n\s+at .*/g, "").trimEnd())
 }
 
 const replaceOutput = (): ReadonlyArray<Undo> => [

@@ -195,7 +195,7 @@ it.each(["process.exit()", "kv.close()"])(
 
 it("ends only the process that exits once its server has closed", async () => {
   const entry = writeServer('res.end("up")', 'process.on("SIGTERM", () => server.close(() => process.exit(0)))')
-  const onUncaught = vi.fn()
+  const onUncaught = vi.fn<() => void>()
   process.on("uncaughtExceptionMonitor", onUncaught)
   onTestFinished(() => void process.off("uncaughtExceptionMonitor", onUncaught))
   expect(await collect(entry, getText, play(call(), restart(1100), call(1200)))).toEqual(["up", "up"])

@@ -107,7 +107,8 @@ const catchErrors = (owner: Owner, task: { readonly callback?: Callback }): void
       owner.onUncaught(error)
     }
   }
-  Object.defineProperty(task, "callback", { get: () => guarded, set: (given: Callback) => void (callback = given) })
+  const set = (given: Callback): void => void (callback = given)
+  Object.defineProperty(task, "callback", { get: () => guarded, set })
 }
 
 export class EventLoop {

@@ -10,6 +10,7 @@ import type { LogIndex } from "../../domain/Position.ts"
 import type { Replication } from "../log/Replication.ts"
 import type { LeadershipTransfer } from "../membership/LeadershipTransfer.ts"
 import type { PromotionCheck } from "../membership/PromotionCheck.ts"
+import { LateLog } from "../rules/LateLog.ts"
 import { LeaderLoad } from "../rules/LeaderLoad.ts"
 import { Pauses } from "../rules/Pauses.ts"
 import type { Progress } from "../rules/Progress.ts"
@@ -32,6 +33,7 @@ export class LeaderHealth {
   private readonly promotion: PromotionCheck
   private readonly pauses: Pauses
   private readonly load: LeaderLoad
+  private readonly lateLog: LateLog
   private readonly since: number
   private lastBeatAt: number
   /** The time before which leadership is not offered again. */
@@ -57,6 +59,7 @@ export class LeaderHealth {
     this.lastBeatAt = node.now
     this.lookedAt = node.now
     this.load = new LeaderLoad(node.parts.electionTimeout, node.log.last)
+    this.lateLog = new LateLog(node.parts.electionTimeout)
     this.pauses = new Pauses(node.parts.electionTimeout, node.parts.heartbeat, node.now)
   }
 
@@ -69,6 +72,7 @@ export class LeaderHealth {
     if (this.pauses.beat(this.lastBeatAt + skippedMs, node.now)) node.counters.pauses++
     this.lastBeatAt = node.now
     this.load.beat(node.now, node.parts.cpu.isStarved, node.writes.count + node.reads.count, node.log.last)
+    if (node.diskSpeed.isWritingBulk) this.lateLog.noteBulk(node.now)
     if (node.now - this.lookedAt >= electionTimeout / 2) this.look()
     if (this.hasLostQuorum()) this.resignation = "most voters have not answered for an election timeout"
     else if (this.diskIsStuck()) this.resignation = "a log write has been stuck for one and a half election timeouts"
@@ -95,6 +99,7 @@ export class LeaderHealth {
   private look(): void {
     const { due, node, replication } = this
     this.isLate = node.durable.index < due && node.diskSpeed.checkpointLeftMs === 0 && !node.diskSpeed.isWritingBulk
+    if (this.isLate) this.lateLog.noteLate(node.now)
     let bytes: number | null = null
     for (const [id, progress] of replication.progress) {
       progress.look(due, node.now)
@@ -133,7 +138,7 @@ export class LeaderHealth {
     }
     // The followers write the same pages, a moment earlier or later.
     if (node.diskSpeed.isWritingBulk) return null
-    if (this.load.explainsDelays) return null
+    if (this.load.explainsDelays || this.lateLog.isExcused(node.now)) return null
     if (!this.isLate && !this.isLogStuckFor(electionTimeout / 2)) return null
     // Such a node has kept up for a while, and already holds entries that this disk lacks.
     const isBetterOff = (id: NodeId) =>

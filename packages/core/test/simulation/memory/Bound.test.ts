@@ -227,3 +227,31 @@ it.each([undefined, 60_000])("so does one that has waited for an election (ttl: 
   cluster.until("the small writes end", () => calls.every(isDone), 10_000)
   assert.deepStrictEqual(calls.map((call) => tagOf(call.pollUnsafe()!)), ["success", "success"])
 })
+
+/** Makes the leader's log pause for 1.2 s, so many times, after a large checkpoint. Returns the number of elections. */
+const pauseAfterImport = (pauses: number): number => {
+  const cluster = startStore(3, () => 6 * bound)
+  const [leader, { elections }] = [cluster.leader()!, cluster.view]
+  const { logDevice, stateDevice } = cluster.node(leader).disk
+  stateDevice.faults.minDelayMs = 300
+  for (let batch = 0; batch < 30; batch++) cluster.fork(leader, setBatch(batch))
+  cluster.run(3000)
+  for (let i = 0; i < pauses; i++) {
+    logDevice.hang()
+    cluster.fork(leader, set("session", "v"))
+    cluster.run(1200)
+    logDevice.resume()
+    cluster.run(200)
+  }
+  return cluster.view.elections - elections
+}
+
+// fails-with: hands-over-between-large-checkpoints
+it("a leader stays if its log pauses once between the large checkpoints of an import", () => {
+  assert.strictEqual(pauseAfterImport(1), 0)
+})
+
+// fails-with: import-excuses-every-late-log
+it("a leader hands over if its log keeps pausing after a large checkpoint", () => {
+  assert.strictEqual(pauseAfterImport(4), 1)
+})

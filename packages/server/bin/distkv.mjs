@@ -16,7 +16,7 @@ import { fileURLToPath, pathToFileURL } from "node:url"
 import { setFlagsFromString } from "node:v8"
 import { findInheritedStdio } from "./descriptors.mjs"
 import { findInvalidText } from "./encoding.mjs"
-import { chooseBufferOption, chooseCodeOptions, chooseHeapOptions } from "./tuning.mjs"
+import { chooseBufferOption, chooseCodeOptions, chooseHeapOptions, chooseStreamingOption } from "./tuning.mjs"
 
 // Log rotation sends SIGUSR1. Without a handler, Node would open its debugger, which asks for no token.
 if (process.platform !== "win32") process.on("SIGUSR1", () => undefined)
@@ -148,6 +148,8 @@ if (isNewEnough(process.versions.node)) {
   }
   const bufferOption = runsNodes ? chooseBufferOption(givenOptions, process.versions.node) : undefined
   if (bufferOption !== undefined) setFlagsFromString(bufferOption)
+  const streamingOption = command === "import" ? chooseStreamingOption(givenOptions, process.versions.node) : undefined
+  if (streamingOption !== undefined) setFlagsFromString(streamingOption)
   if (runsCommand) globalThis[Symbol.for("distkv.inheritedStdio")] = findInheritedStdio()
   module.enableCompileCache?.()
   await import(pathToFileURL(entry()).href)

@@ -28,12 +28,15 @@ export class CommandFailed extends Schema.TaggedError<CommandFailed>()("CommandF
 
 /** A command that works in steps failed after some of them. The finished steps remain in effect. */
 export class PartlyDone extends Schema.TaggedError<PartlyDone>()("PartlyDone", {
-  deleted: Schema.Int,
+  /** A sentence that says what was done, and how to finish. */
+  progress: Schema.String,
+  /** The same for `--json`. */
+  counts: Schema.Record(Schema.String, Schema.Int),
   failure: Schema.Defect()
 }) {
   override get message() {
     const reason = this.failure instanceof Error ? this.failure.message : String(this.failure)
-    return `${reason}. ${this.deleted} keys were already deleted; run the same command again to delete the rest`
+    return `${reason}. ${this.progress}`
   }
 }
 

@@ -28,7 +28,7 @@ const errorMessage = (error: unknown): string => error instanceof Error ? error.
 /** An error's fields as the HTTP interface writes them. */
 const encodeFailure = Effect.fnUntraced(function*(error: unknown): Effect.fn.Return<FailureJson> {
   if (error instanceof PartlyDone) {
-    return { ...(yield* encodeFailure(error.failure)), message: error.message, deleted: error.deleted }
+    return { ...(yield* encodeFailure(error.failure)), message: error.message, ...error.counts }
   }
   const message = errorMessage(error)
   if (error instanceof OutputFailed) return { code: error._tag, message, applied: "unknown" }

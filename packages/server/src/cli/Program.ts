@@ -5,6 +5,7 @@ import { Cause, Effect, Exit, Layer } from "effect"
 import { CliConfig, CliError, CliOutput, Command, GlobalFlag } from "effect/cli"
 import { benchCommand } from "./commands/BenchCommand.ts"
 import { memberCommand, statusCommand, transferCommand, upgradeCommand } from "./commands/ClusterCommands.ts"
+import { importCommand } from "./commands/ImportCommand.ts"
 import { incrementCommand } from "./commands/IncrementCommand.ts"
 import { initCommand, keysCommand, secretCommand } from "./commands/KeyCommands.ts"
 import { leaseCommand } from "./commands/LeaseCommands.ts"
@@ -59,6 +60,7 @@ export const command = Command.make("distkv").pipe(
         backupCommand,
         restoreCommand,
         recoverCommand,
+        importCommand,
         redisCommand,
         verifyCommand,
         compactCommand,

@@ -173,7 +173,9 @@ export const listCommand = Command.make("list", {
         ? printJson({ revision: String(counted.revision), count: counted.count })
         : printLine(String(counted.count))
     }
-    const toLine = (entry: Entry): string => json ? JSON.stringify(entryJson(entry)) : entryLine(entry, flags.keysOnly)
+    // Without the mark, an import would take the missing values for empty ones.
+    const toJson = flags.keysOnly ? (entry: Entry) => ({ ...entryJson(entry), keysOnly: true }) : entryJson
+    const toLine = (entry: Entry): string => json ? JSON.stringify(toJson(entry)) : entryLine(entry, flags.keysOnly)
     const entries = yield* listEntries(endpoints, { ...flags, prefix }, limit)
     yield* whileOutputIsOpen(Stream.runForEachArray(entries, (some) => printLine(some.map(toLine).join("\n"))))
   })).pipe(Command.withDescription("Print keys and values in key order, one entry per line, all as of the same moment"))

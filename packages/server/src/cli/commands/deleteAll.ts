@@ -43,7 +43,12 @@ const deleteInSteps = Effect.fnUntraced(function*(
   while (true) {
     const step = yield* Effect.mapError(
       retryStep(store.deleteRange({ ...range, limit: stepEntries }), retry),
-      (failure) => deleted === 0 ? failure : new PartlyDone({ deleted, failure })
+      (failure) =>
+        deleted === 0 ? failure : new PartlyDone({
+          failure,
+          progress: `${deleted} keys were already deleted; run the same command again to delete the rest`,
+          counts: { deleted }
+        })
     )
     deleted += step.deleted
     if (step.more !== true) return { revision: step.revision, deleted }

@@ -12,25 +12,32 @@ const maxInputBytes = 64 * 1024 * 1024
 /** Node replaces a closed descriptor by the null device, opened for writing too. `< /dev/null` opens it read-only. */
 const isClosed = (): boolean => isNullDevice(0) && Result.isSuccess(Result.try(() => writeSync(0, "\n")))
 
+const unreadable = (reason: string): CommandFailed => failed(`cannot read standard input: ${reason}`)
+
 /** For a directory or a block device, `process.stdin` is an empty stream. */
-const openInput = (): Readable =>
-  process.stdin instanceof Socket ? process.stdin : createReadStream("", { fd: 0, autoClose: false })
+export const openStandardInput: Effect.Effect<Readable, CommandFailed> = Effect.suspend(() =>
+  isClosed()
+    ? Effect.fail(unreadable("it is closed; redirect it from a file or a pipe"))
+    : Effect.succeed(
+      process.stdin instanceof Socket ? process.stdin : createReadStream("", { fd: 0, autoClose: false })
+    )
+)
+
+const readAll = (input: Readable): Effect.Effect<Uint8Array, CommandFailed> =>
+  Effect.callback((resume) => {
+    const chunks: Array<Buffer> = []
+    let length = 0
+    input.on("data", (chunk: Buffer) => {
+      chunks.push(chunk)
+      length += chunk.length
+      if (length > maxInputBytes) {
+        input.pause()
+        resume(Effect.fail(misused(`the value on standard input is larger than ${maxInputBytes} bytes`)))
+      }
+    })
+    input.once("end", () => resume(Effect.succeed(Buffer.concat(chunks, length))))
+    input.once("error", (error) => resume(Effect.fail(unreadable(error.message))))
+  })
 
 /** All of standard input. */
-export const readStandardInput: Effect.Effect<Uint8Array, CommandFailed> = Effect.callback((resume) => {
-  const fail = (reason: string) => resume(Effect.fail(failed(`cannot read standard input: ${reason}`)))
-  if (isClosed()) return fail("it is closed; redirect it from a file or a pipe")
-  const chunks: Array<Buffer> = []
-  let length = 0
-  const input = openInput()
-  input.on("data", (chunk: Buffer) => {
-    chunks.push(chunk)
-    length += chunk.length
-    if (length > maxInputBytes) {
-      input.pause()
-      resume(Effect.fail(misused(`the value on standard input is larger than ${maxInputBytes} bytes`)))
-    }
-  })
-  input.once("end", () => resume(Effect.succeed(Buffer.concat(chunks, length))))
-  input.once("error", (error) => fail(error.message))
-})
+export const readStandardInput: Effect.Effect<Uint8Array, CommandFailed> = Effect.flatMap(openStandardInput, readAll)

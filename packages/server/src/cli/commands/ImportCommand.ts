@@ -1,0 +1,29 @@
+/** `import`: stores the keys of an export. */
+import { Effect } from "effect"
+import { Argument, Command } from "effect/cli"
+import { misused } from "../ExitStatus.ts"
+import { endpoints, Json, timeout, toggle } from "../Flags.ts"
+
+export const importCommand = Command.make("import", {
+  endpoints,
+  timeout,
+  overwrite: toggle("overwrite", "Replace keys that exist with another value, instead of keeping them", "none"),
+  allowEmpty: toggle("allow-empty", "With --overwrite, also replace a value with an empty one", "none"),
+  withTtl: toggle("with-ttl", "Import keys with a TTL too, and count their remaining time from now", "none"),
+  dryRun: toggle("dry-run", "Only count the keys, and change nothing", "none"),
+  file: Argument.String("file").pipe(Argument.withDescription("The file with the keys, or - for standard input"))
+}, (flags) =>
+  Effect.gen(function*() {
+    if (flags.allowEmpty && !flags.overwrite) return yield* misused("--allow-empty needs --overwrite")
+    const { importKeys } = yield* Effect.promise(() => import("../import/importKeys.ts"))
+    yield* importKeys({ ...flags, json: yield* Json })
+  })).pipe(
+    Command.withDescription("Store the keys of a JSON export from distkv, Consul or etcd"),
+    Command.withExamples([
+      {
+        command: "distkv list --json users/ --data-dir earlier | distkv import - --data-dir n1",
+        description: "Copy missing keys back from a restored node"
+      },
+      { command: "distkv import consul.json --overwrite --dry-run", description: "Count what an import would replace" }
+    ])
+  )

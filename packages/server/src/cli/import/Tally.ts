@@ -1,0 +1,93 @@
+/** Counts what an import does with its records, and prints the result. */
+import { Effect } from "effect"
+import { notice } from "../Notices.ts"
+import { printJson, printLine } from "../Output.ts"
+import { escapeField } from "../streams/Escaping.ts"
+import type { OwnRecord } from "./OwnRecords.ts"
+
+/** How a record compares with the store. A different key is either `replaced` or `kept`. */
+export type Verdict = "new" | "equal" | "replaced" | "kept"
+
+export interface ReportFlags {
+  readonly dryRun: boolean
+  readonly overwrite: boolean
+  readonly withTtl: boolean
+  readonly json: boolean
+}
+
+/** Further prefixes are only counted. */
+const maxPrefixes = 100
+
+const kindNames: Readonly<Record<OwnRecord["kind"], string>> = {
+  tickets: "tickets of modify",
+  redis: "the Redis journal",
+  jobs: "records of jobs",
+  workflows: "records of workflows"
+}
+
+const formatCount = (count: number): string => count.toLocaleString("en-US")
+
+export const countKeys = (count: number): string => `${formatCount(count)} ${count === 1 ? "key" : "keys"}`
+
+export class Tally {
+  readonly verdicts: Record<Verdict, number> = { new: 0, equal: 0, replaced: 0, kept: 0 }
+  readonly skips = { lease: 0, ttl: 0, internal: 0 }
+  readonly #prefixes = new Map<string, OwnRecord & { keys: number }>()
+  /** The records whose Consul flags are lost. */
+  withFlags = 0
+  /** A step has ended without learning the outcome of its write. */
+  mayHaveStoredMore = false
+
+  get stored(): number {
+    return this.verdicts.new + this.verdicts.replaced
+  }
+
+  get skipped(): number {
+    return this.skips.lease + this.skips.ttl + this.skips.internal
+  }
+
+  get total(): number {
+    return this.stored + this.verdicts.equal + this.verdicts.kept + this.skipped
+  }
+
+  skipOwn(own: OwnRecord): void {
+    this.skips.internal++
+    const id = `${own.kind} ${own.prefix}`
+    const known = this.#prefixes.get(id)
+    if (known !== undefined) known.keys++
+    else if (this.#prefixes.size < maxPrefixes) this.#prefixes.set(id, { ...own, keys: 1 })
+  }
+
+  print(flags: ReportFlags): Effect.Effect<void> {
+    const { skipped, skips, verdicts: { equal, kept, new: added, replaced }, withFlags } = this
+    const counts = { new: added, equal, different: replaced + kept, skipped }
+    const summary = Object.entries(counts).map(([name, count]) => `${formatCount(count)} ${name}`).join(", ")
+    const skippedPrefixes = [...this.#prefixes.values()]
+    return Effect.andThen(
+      flags.json
+        ? printJson({ ...counts, replaced, skippedFor: skips, skippedPrefixes, dryRun: flags.dryRun })
+        : printLine([summary, ...this.#listDetails(flags)].join("\n")),
+      withFlags === 0 ? Effect.void : notice(`Consul's flags of ${countKeys(withFlags)} are not imported`)
+    )
+  }
+
+  #listDetails({ dryRun, overwrite, withTtl }: ReportFlags): ReadonlyArray<string> {
+    const { skips: { internal, lease, ttl }, verdicts: { kept, replaced } } = this
+    const prefixes = [...this.#prefixes.values()]
+    const [keep, replace] = dryRun ? ["would keep", "would replace"] : ["kept", "replaced"]
+    const rows: ReadonlyArray<readonly [verb: string, keys: number, rest: string]> = [
+      [replace, replaced, "with another value"],
+      overwrite
+        ? [keep, kept, "whose imported value is empty (--allow-empty replaces such keys)"]
+        : [keep, kept, "with another value (--overwrite replaces such keys)"],
+      ["skipped", lease, "with a lease"],
+      ["skipped", ttl, withTtl ? "whose TTL had ended" : "with a TTL (--with-ttl imports such keys)"],
+      ...prefixes.map(({ keys, kind, prefix }) =>
+        ["skipped", keys, `with the prefix "${escapeField(prefix)}": ${kindNames[kind]}`] as const
+      ),
+      ["skipped", prefixes.reduce((rest, { keys }) => rest - keys, internal), "of distkv's own with other prefixes"]
+    ]
+    const lines = rows.flatMap(([verb, keys, rest]) => keys === 0 ? [] : [`${verb} ${countKeys(keys)} ${rest}`])
+    return dryRun ? [...lines, "This was a dry run, so nothing was changed."] : lines
+  }
+}

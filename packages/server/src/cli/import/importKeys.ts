@@ -1,0 +1,83 @@
+/** Imports an export of distkv, Consul or etcd into a running cluster. */
+import { Effect } from "effect"
+import { connect } from "../Connection.ts"
+import { type CommandFailed, PartlyDone } from "../ExitStatus.ts"
+import type { EndpointFlags } from "../Flags.ts"
+import { notice } from "../Notices.ts"
+import { describeSteps, withProgress } from "../Progress.ts"
+import { canReadTwice, nameInput } from "../streams/Input.ts"
+import { BatchWriter, type StoreError, type WriteFlags } from "./BatchWriter.ts"
+import { OwnRecords } from "./OwnRecords.ts"
+import { readRecords } from "./readRecords.ts"
+import type { ImportRecord } from "./Records.ts"
+import { countKeys, type ReportFlags, Tally } from "./Tally.ts"
+
+interface ImportFlags extends WriteFlags, ReportFlags {
+  readonly endpoints: EndpointFlags
+}
+
+/** Counts the records that are skipped, and returns the others. */
+const selectRecords = (
+  records: ReadonlyArray<ImportRecord>,
+  { withTtl }: ImportFlags,
+  own: OwnRecords,
+  tally: Tally
+): ReadonlyArray<ImportRecord> =>
+  records.filter(({ format, hasFlags, isLeased, key, leftMs, value }) => {
+    const found = format === "distkv" ? own.find(key, value) : undefined
+    if (found !== undefined) tally.skipOwn(found)
+    else if (isLeased) tally.skips.lease++
+    else if (leftMs === 0 || (leftMs !== null && !withTtl)) tally.skips.ttl++
+    else {
+      if (hasFlags) tally.withFlags++
+      return true
+    }
+    return false
+  })
+
+/** Reads a whole file. Returns the number of its records, and the largest one that is not skipped. */
+const checkFile = Effect.fnUntraced(function*(flags: ImportFlags, own: OwnRecords, show: (line: string) => void) {
+  const found: { total: number; largest?: ImportRecord } = { total: 0 }
+  const tally = new Tally()
+  yield* readRecords(flags.file, (records) =>
+    Effect.sync(() => {
+      for (const record of selectRecords(records, flags, own, tally)) {
+        if (record.value.length > (found.largest?.value.length ?? -1)) found.largest = record
+      }
+      found.total += records.length
+      show(describeSteps("checked", found.total, "key", false))
+    }))
+  return found
+})
+
+const describeProgress = (done: number, total: number | undefined, waitsFor: string | undefined): string =>
+  describeSteps("compared", done, "key", false) +
+  (total === undefined ? "" : ` of ${total.toLocaleString("en-US")}`) +
+  (waitsFor === undefined ? "" : `; waiting for ${waitsFor === "Overloaded" ? "the overloaded cluster" : "a leader"}`)
+
+const explainStop = (failure: CommandFailed | StoreError, { mayHaveStoredMore, stored }: Tally): PartlyDone => {
+  const progress = stored === 0 && !mayHaveStoredMore
+    ? "Nothing was stored"
+    : `${mayHaveStoredMore ? "At least " : ""}${countKeys(stored)} ${stored === 1 ? "was" : "were"} already stored; ` +
+      "run the import again to store the rest"
+  return new PartlyDone({ failure, progress, counts: { stored } })
+}
+
+export const importKeys = Effect.fnUntraced(function*(flags: ImportFlags) {
+  const { dryRun, file, json } = flags
+  const store = yield* connect(flags.endpoints)
+  const [own, tally] = [new OwnRecords(), new Tally()]
+  const { isPartial } = yield* withProgress({ isLogged: !json }, (show) =>
+    Effect.gen(function*() {
+      const checked = canReadTwice(file) ? yield* checkFile(flags, own, show) : undefined
+      const report = (waitsFor?: string): void => show(describeProgress(tally.total, checked?.total, waitsFor))
+      const writer = new BatchWriter(store, flags, tally, report)
+      if (checked?.largest !== undefined && !dryRun) yield* writer.check(checked.largest)
+      const read = yield* readRecords(file, (records) => writer.add(selectRecords(records, flags, own, tally)))
+      yield* writer.flush()
+      return read
+    })).pipe(Effect.mapError((failure) => dryRun ? failure : explainStop(failure, tally)))
+  yield* tally.print(flags)
+  if (tally.total === 0) yield* notice(`${nameInput(file)} has no keys`)
+  if (isPartial) yield* notice(`${nameInput(file)} has only the first keys of etcd's range: export it without --limit`)
+})

@@ -1,0 +1,109 @@
+/** What `import` reads, and what it refuses. `etcdctl-3.4.txt` is the output of `etcdctl get "" --prefix -w json`. */
+import { DistKv } from "@distkv/core"
+import { assert, expect, it } from "@effect/vitest"
+import { Effect, Stream } from "effect"
+import { readFileSync } from "node:fs"
+import { join } from "node:path"
+import { gzipSync } from "node:zlib"
+import { onNode } from "../../http/Harness.ts"
+import { deleteKeys, exportKeys, importAsJson, importFile, makeLines, readStore, run, toLine } from "./Importing.ts"
+
+const allBytes = String.fromCharCode(...Array.from({ length: 256 }, (_, i) => i))
+const expected = { a: "1", bin: allBytes, empty: "", "größe/😀": '\xc3\xbc"' }
+
+const etcd = readFileSync(join(import.meta.dirname, "etcdctl-3.4.txt"), "utf8")
+const consul = JSON.stringify(
+  Object.entries(expected).map(([key, value]) => ({ key, flags: 0, value: btoa(value) })),
+  null,
+  "\t"
+)
+
+/** The same text as editors, `jq` and PowerShell save it. */
+const listVariants = (text: string, documents: ReadonlyArray<unknown>): ReadonlyArray<string | Uint8Array> => {
+  const windows = `\ufeff${text.replaceAll("\n", "\r\n")}`
+  const indented = documents.map((document) => JSON.stringify(document, null, 2)).join("\n")
+  const utf16 = (source: string): Buffer => Buffer.from(source, "utf16le")
+  return [text, windows, indented, utf16(windows), utf16(windows).swap16(), utf16(text)]
+}
+
+// fails-with: import-takes-utf16-for-utf8
+it.live("all formats give the same bytes, however they were saved", () =>
+  onNode(Effect.fnUntraced(function*() {
+    const kv = yield* DistKv
+    for (const [key, value] of Object.entries(expected)) yield* kv.set(key, Buffer.from(value, "latin1"))
+    const own = yield* exportKeys()
+    const entries = own.trim().split("\n").map((line) => JSON.parse(line))
+    const response = JSON.parse(etcd)
+    for (
+      const content of [
+        ...listVariants(own, entries),
+        ...listVariants(consul, [JSON.parse(consul)]),
+        ...listVariants(etcd, [response]),
+        JSON.stringify(entries),
+        response.kvs.map((record: unknown) => JSON.stringify(record)).join("\n")
+      ]
+    ) {
+      yield* deleteKeys
+      expect(yield* importAsJson(content)).toMatchObject({ new: 4, equal: 0, different: 0 })
+      assert.deepStrictEqual(yield* readStore, expected)
+    }
+  })))
+
+it.live("says what an export of etcd or Consul loses", () =>
+  onNode(Effect.fnUntraced(function*() {
+    const partial = yield* importFile(etcd.replace(`"count"`, `"more":true,"count"`), "--with-ttl")
+    assert.strictEqual(partial.stdout, "4 new, 0 equal, 0 different, 1 skipped\nskipped 1 key with a lease\n")
+    assert.match(partial.stderr, /only the first keys of etcd's range/)
+    assert.match((yield* importFile(consul.replace(`"flags": 0`, `"flags": 7`))).stderr, /flags of 1 key are not/)
+    for (const empty of ["", "[]\n", `{"header":{"revision":1}}\n`]) {
+      const { status, stderr } = yield* importFile(empty)
+      assert.deepStrictEqual([status, /keys\.json has no keys/.test(stderr)], [0, true])
+    }
+  })))
+
+// fails-with: list-does-not-mark-missing-values
+it.live("refuses a list of keys alone", () =>
+  onNode(Effect.fnUntraced(function*() {
+    yield* importAsJson(toLine("a", "1"))
+    const { status, stderr } = yield* importFile(yield* exportKeys("--keys-only"), "--overwrite", "--allow-empty")
+    assert.deepStrictEqual([status, yield* readStore], [2, { a: "1" }])
+    assert.match(stderr, /keys\.json, line 1: .* without --keys-only/)
+  })))
+
+// fails-with: import-writes-before-it-checks, import-does-not-ask-for-the-limit
+it.live("checks a whole file before the first write, and names the place", () =>
+  onNode(Effect.fnUntraced(function*() {
+    // The flaw comes after more than one piece of the file, and more than one round of writes.
+    const good = makeLines(4000)
+    const cases: ReadonlyArray<readonly [string, RegExp]> = [
+      [toLine("a", "", { value: "not base64" }), /the value must be text in base64/],
+      [toLine("a", "", { value: undefined }), /the value must be text in base64/],
+      [toLine("", "1"), /a key must be/],
+      [toLine("\ud800", "1"), /a key must be/],
+      [toLine("a", "1", { ttl: "1h" }), /whole milliseconds/],
+      [`{"key":"a","value":"text"}`, /not a record of distkv list --json/],
+      [`{"key":"/w==","mod_revision":2}`, /the key is not UTF-8/],
+      [toLine("a", "1").slice(0, 20), /ends before/],
+      [toLine("a", "x".repeat(2 ** 20 + 1)), /1048576/]
+    ]
+    for (const [bad, reason] of cases) {
+      const { status, stderr, stdout } = yield* importFile(good + bad)
+      assert.deepStrictEqual([status, stdout], [2, ""], stderr)
+      assert.match(stderr, /keys\.json, line 4001: .*\. Nothing was stored\n$/)
+      assert.match(stderr, reason)
+    }
+    assert.deepStrictEqual(yield* readStore, {})
+  })))
+
+it.live("tells what another kind of file is", () =>
+  onNode(Effect.fnUntraced(function*() {
+    const backup = yield* DistKv.use((kv) => Stream.runCollect(kv.snapshot()))
+    const cases: ReadonlyArray<readonly [string | Uint8Array, RegExp]> = [
+      [gzipSync(consul), /is not JSON: .* gunzip/],
+      [Buffer.concat(backup), /is not JSON: it is a backup\. Use distkv restore/],
+      ["a\t1\n", /line 1: expected a JSON object or array\. Give the output of distkv list --json/],
+      [Buffer.from(`\ufeff${consul}`, "utf16le").subarray(0, 101), /begins as UTF-16, but is damaged or cut off/]
+    ]
+    for (const [content, reason] of cases) assert.match((yield* importFile(content)).stderr, reason)
+    assert.match((yield* run("import", join(import.meta.dirname, "missing"))).stderr, /missing cannot be read: ENOENT/)
+  })))

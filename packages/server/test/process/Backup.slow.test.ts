@@ -127,6 +127,22 @@ describe("a backup", () => {
       assert.strictEqual((yield* json(["restore", file, "--data-dir", restored])).keys, 5)
     }), testLimitMs)
 
+  // fails-with: dash-is-a-file-name
+  it.live("is checked and restored from standard input, unless the pipe ends early", () =>
+    Effect.gen(function*() {
+      const home = yield* temporaryDirectory
+      const [file, restored] = [path.join(home, "b"), path.join(home, "r1")]
+      // It is larger than the buffer of a pipe.
+      yield* filled(path.join(home, "n1"), 100, file)
+      const input = fs.readFileSync(file)
+      const verified = yield* runCommand(["verify", "-", "--json"], { input })
+      assert.include(JSON.parse(verified.stdout), { sound: true, keys: 100, bytes: input.length })
+      const restore = ["restore", "-", "--data-dir", restored]
+      const cut = yield* runCommand(restore, { input: input.subarray(0, -1) })
+      assert.deepStrictEqual([cut.status, /damaged: it is truncated/u.test(cut.stderr)], [1, true])
+      assert.match((yield* runCommand(restore, { input })).stdout, /^restored 100 keys/u)
+    }), testLimitMs)
+
   it.live("keeps a directory to itself for as long as it is being restored there", () =>
     Effect.gen(function*() {
       const home = yield* temporaryDirectory

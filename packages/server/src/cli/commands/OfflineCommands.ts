@@ -7,13 +7,13 @@ import { count, dataDir, endpoints, Json, orUndefined, timeoutWith, toggle, valu
 import { unlessStopped } from "../Signals.ts"
 
 const file = Argument.String("file").pipe(
-  Argument.withDescription("The backup file, or the URL of a continuous backup")
+  Argument.withDescription("The backup file, - for standard input, or the URL of a continuous backup")
 )
 
 const isUrl = (text: string): boolean => /^[a-z][a-z\d]+:\/\//i.test(text)
 
-const bucketUrl = (description: string) =>
-  Argument.String("url").pipe(
+const optional = (name: string, description: string) =>
+  Argument.String(name).pipe(
     Argument.withDescription(description),
     Argument.optional,
     Argument.map(Option.getOrUndefined)
@@ -96,6 +96,9 @@ export const restoreCommand = Command.make("restore", {
 }, (flags) =>
   Effect.gen(function*() {
     if (flags.skipHashCheck && !flags.fromEtcd) return yield* misused("--skip-hash-check needs --from-etcd")
+    if (flags.fromEtcd && flags.file === "-") {
+      return yield* misused("--from-etcd needs a file, because a snapshot of etcd is not read in order: save it first")
+    }
     const moments = [flags.at, flags.atRevision].filter((given) => given !== undefined).length
     const isBucket = isUrl(flags.file) && !flags.fromEtcd
     if (moments > 1) return yield* misused(twoMoments)
@@ -117,6 +120,10 @@ export const restoreCommand = Command.make("restore", {
         command: "distkv restore s3://shop/kv --at 2027-03-01T14:29:59Z --data-dir n1",
         description: "Go back to a moment of a continuous backup"
       },
+      {
+        command: "age --decrypt -i key.txt monday.age | distkv restore - --data-dir n1",
+        description: "Restore an encrypted backup"
+      },
       { command: "distkv restore --from-etcd etcd.db --data-dir n1", description: "Move from etcd" }
     ])
   )
@@ -124,15 +131,19 @@ export const restoreCommand = Command.make("restore", {
 export const verifyCommand = Command.make("verify", {
   dataDir,
   markFile,
-  url: bucketUrl("A continuous backup, to check that instead")
-}, ({ url, ...flags }) =>
+  backup: optional("backup", "A backup file, - for standard input, or the URL of a continuous backup")
+}, ({ backup, ...flags }) =>
   Effect.gen(function*() {
-    if (url !== undefined) {
-      return yield* unlessStopped((yield* loadBucketCommands).verifyBucket({ url, json: yield* Json }))
+    if (backup !== undefined && isUrl(backup)) {
+      return yield* unlessStopped((yield* loadBucketCommands).verifyBucket({ url: backup, json: yield* Json }))
+    }
+    if (backup !== undefined) {
+      const { verifyBackup } = yield* Effect.promise(() => import("../offline/verifyBackup.ts"))
+      return yield* verifyBackup({ file: backup, json: yield* Json })
     }
     const { verify } = yield* Effect.promise(() => import("../offline/verify.ts"))
     yield* unlessStopped(verify({ ...flags, json: yield* Json }))
-  })).pipe(Command.withDescription("Check every record in the data directory of a stopped node"))
+  })).pipe(Command.withDescription("Check every record of a backup, or else of the data directory of a stopped node"))
 
 export const defragCommand = Command.make("defrag", { dataDir, markFile }, (flags) =>
   Effect.gen(function*() {
@@ -152,7 +163,7 @@ export const recoverCommand = Command.make("recover", {
   at: orUndefined(valued("at", time, "With a URL, go back to the state at this time (default: the latest)", "none")),
   atRevision: count("at-revision", 1, "With a URL, go back to the state at this revision", "none"),
   timeout: timeoutWith("Has no effect; kept for compatibility"),
-  url: bucketUrl("A continuous backup: declare its cluster dead instead, so that empty replicas start from it")
+  url: optional("url", "A continuous backup: declare its cluster dead instead, so that empty replicas start from it")
 }, ({ at, atRevision, url, ...flags }) =>
   Effect.gen(function*() {
     if (at !== undefined || atRevision !== undefined) {

@@ -25,6 +25,9 @@ export const guessFormat = (beginning: Uint8Array): string => {
   const text = Buffer.from(beginning).toString("latin1")
   const found = packed.find(([start]) => text.startsWith(start))
   if (found !== undefined) return `: it is compressed with ${found[1]}. Decompress it first, with ${found[2]}`
+  if (/^(age-encryption\.org\/|-----BEGIN AGE )/.test(text)) {
+    return ": it is encrypted with age. Decrypt it first, with age --decrypt"
+  }
   if (text.slice(257, 262) === "ustar") return ": it is a tar archive. Extract the backup first, with tar -x"
   return isText(beginning) || /^(\xff\xfe|\xfe\xff)/u.test(text) ? ": it is a text file" : ""
 }

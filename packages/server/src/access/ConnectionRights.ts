@@ -6,6 +6,11 @@ export interface ConnectionRights extends Rights {
   readonly id: string
 }
 
+/** Whoever can open the local socket is the node's operator. */
+export const localSocketRights: ConnectionRights = { id: "operator", name: "operator", role: "admin", prefixes: [] }
+
+export const isLocalSocket = (rights: Rights): boolean => rights === localSocketRights
+
 const granted = new WeakMap<object, ConnectionRights>()
 
 /** Call it before a server gets the connection. To take the rights away, destroy the connection. */

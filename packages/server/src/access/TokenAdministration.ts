@@ -2,6 +2,7 @@
 import { type AccessRole, type CallOptions, InvalidRequest, NotFound } from "@distkv/core"
 import { type Access, denyRole } from "@distkv/core/internal"
 import { Effect } from "effect"
+import { actions, audit } from "./Audit.ts"
 import type { Caller } from "./Caller.ts"
 import { hashSecret, newSecret } from "./Secrets.ts"
 
@@ -18,9 +19,6 @@ const noNode = new NotFound({ message: "this server has no node of its own, and 
 const findAccess = ({ backend: { access }, rights }: Caller): Effect.Effect<Access, InvalidRequest | NotFound> =>
   access === undefined ? Effect.fail(denyRole(rights, "admin") ?? noNode) : Effect.succeed(access)
 
-const log = ({ rights, via }: Caller, what: string): Effect.Effect<void> =>
-  Effect.logInfo(`${what} by ${JSON.stringify(rights.name)} (${via})`)
-
 export const createToken = Effect.fnUntraced(function*(caller: Caller, asked: NewToken, options: CallOptions) {
   const { expiresAt, name, prefixes, role } = asked
   const createdAt = Date.now()
@@ -30,8 +28,8 @@ export const createToken = Effect.fnUntraced(function*(caller: Caller, asked: Ne
   }
   const secret = newSecret()
   const token = { name, role, prefixes: [...new Set(prefixes)], hash: hashSecret(secret), createdAt, expiresAt }
-  const { unconfirmed } = yield* (yield* findAccess(caller)).tokens.create(token, options)
-  yield* log(caller, `the token ${name} with the role ${role} was created`)
+  const { tokens } = yield* findAccess(caller)
+  const { unconfirmed } = yield* audit(caller, actions.token(name, "created", role), tokens.create(token, options))
   return { secret, token, unconfirmed }
 })
 
@@ -41,7 +39,6 @@ export const listTokens = (caller: Caller, options: CallOptions) =>
 /** `last` is true if the cluster has no token left. */
 export const revokeToken = Effect.fnUntraced(function*(caller: Caller, name: string, options: CallOptions) {
   const { known, tokens } = yield* findAccess(caller)
-  const { unconfirmed } = yield* tokens.revoke(name, options)
-  yield* log(caller, `the token ${name} was revoked`)
+  const { unconfirmed } = yield* audit(caller, actions.token(name, "revoked"), tokens.revoke(name, options))
   return { unconfirmed, last: known.isEmpty }
 })

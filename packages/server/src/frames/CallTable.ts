@@ -12,6 +12,8 @@ import { type AccessRole, type CallOptions, InvalidRequest, type ServiceError } 
 import { type Backend, type Cancel, type Done, inFiber, Requests, type Run } from "@distkv/core/internal"
 import { Effect } from "effect"
 import type { Resource } from "../access/admission/Limits.ts"
+import { type Action, actions, audit, auditDeleteRange, auditTxn } from "../access/Audit.ts"
+import type { Caller } from "../access/Caller.ts"
 import { listCallBuckets, maySeeAllKeys, readRedisDetails } from "../access/NodeDetails.ts"
 import type { Serving } from "./Serving.ts"
 
@@ -23,6 +25,8 @@ type Options<Name extends RequestName> = NonNullable<Named<Name>["options"]>
 export interface Context {
   /** Does only what the caller may do. */
   readonly backend: Backend
+  /** The caller for the log; null for the node's own program. */
+  readonly audited: Caller | null
   readonly run: Run
   readonly serving: Serving
 }
@@ -63,6 +67,14 @@ const forked = <A, O>(
 ({ backend, run, serving }: Context, args: A, options: O, done: Done<unknown, ServiceError>): Cancel =>
   inFiber(run, () => call(backend, args, options, serving), done)
 
+/** The same for a call that the log reports with its caller. */
+const logged = <A, O>(
+  describe: (args: A) => Action,
+  call: (backend: Backend, args: A, options: O) => Effect.Effect<unknown, ServiceError>
+) =>
+({ audited, backend, run }: Context, args: A, options: O, done: Done<unknown, ServiceError>): Cancel =>
+  inFiber(run, () => audit(audited, describe(args), call(backend, args, options)), done)
+
 const readMetrics = Effect.fnUntraced(function*(backend: Backend, [topic]: Args<"metrics">) {
   const metrics = yield* backend.kv.metrics
   if (topic === "calls") return { ...metrics, calls: listCallBuckets(backend) }
@@ -97,7 +109,8 @@ const rows: { readonly [Name in RequestName]: Row<Name> } = {
     ...read,
     operation: "txn",
     isRead: ([txn]) => onlyReads(txn),
-    start: ({ backend }, args, options, done) => backend.txn(args[0], options, done)
+    start: ({ audited, backend, run }, args, options, done) =>
+      backend.txn(args[0], options, auditTxn(audited, run, args[0], done))
   },
   getMany: { ...read, operation: "get", start: forked(({ kv }, [keys], options) => kv.getMany(keys, options)) },
   list: { ...otherRead, operation: "list", start: forked(({ kv }, _, options) => kv.list(options)) },
@@ -109,7 +122,8 @@ const rows: { readonly [Name in RequestName]: Row<Name> } = {
   deleteRange: {
     ...otherWrite,
     operation: "delete_range",
-    start: forked(({ kv }, _, options) => kv.deleteRange(options))
+    start: ({ audited, backend: { kv }, run }, _, options, done) =>
+      inFiber(run, () => auditDeleteRange(audited, options, kv.deleteRange(options)), done)
   },
   openSession: { ...otherWrite, operation: "session", start: forked(({ kv }, _, options) => kv.openSession(options)) },
   outcome: {
@@ -120,7 +134,10 @@ const rows: { readonly [Name in RequestName]: Row<Name> } = {
   compact: {
     ...otherWrite,
     operation: "compact",
-    start: forked(({ kv }, [revision], options) => kv.compact(revision, options))
+    start: logged(
+      ([revision]) => actions.compact(revision),
+      ({ kv }, [revision], options) => kv.compact(revision, options)
+    )
   },
   grantLease: {
     ...otherWrite,
@@ -154,15 +171,36 @@ const rows: { readonly [Name in RequestName]: Row<Name> } = {
       isTrusted ? kv.join(address, options) : Effect.fail(joinsElsewhere)
     )
   },
-  addMember: { ...change, start: forked(({ kv }, [member], options) => kv.members.add(member, options)) },
-  removeMember: { ...change, start: forked(({ kv }, [id], opts) => kv.members.remove(id, opts)) },
-  promoteMember: { ...change, start: forked(({ kv }, [id], opts) => kv.members.promote(id, opts)) },
-  demoteMember: { ...change, start: forked(({ kv }, [id], opts) => kv.members.demote(id, opts)) },
+  addMember: {
+    ...change,
+    start: logged(
+      ([member]) => actions.member(member.id, "added"),
+      ({ kv }, [member], options) => kv.members.add(member, options)
+    )
+  },
+  removeMember: {
+    ...change,
+    start: logged(([id]) => actions.member(id, "removed"), ({ kv }, [id], options) => kv.members.remove(id, options))
+  },
+  promoteMember: {
+    ...change,
+    start: logged(([id]) => actions.member(id, "promoted"), ({ kv }, [id], options) => kv.members.promote(id, options))
+  },
+  demoteMember: {
+    ...change,
+    start: logged(([id]) => actions.member(id, "demoted"), ({ kv }, [id], options) => kv.members.demote(id, options))
+  },
   updateAddress: {
     ...change,
-    start: forked(({ kv }, [id, address], options) => kv.members.updateAddress(id, address, options))
+    start: logged(
+      ([id, address]) => actions.address(id, address),
+      ({ kv }, [id, address], options) => kv.members.updateAddress(id, address, options)
+    )
   },
-  transferLeadership: { ...change, start: forked(({ kv }, [to], options) => kv.transferLeadership(to, options)) },
+  transferLeadership: {
+    ...change,
+    start: logged(([to]) => actions.transfer(to), ({ kv }, [to], options) => kv.transferLeadership(to, options))
+  },
   watch: {
     ...read,
     operation: "watch",

@@ -5,6 +5,7 @@ import type { Cancel, Done } from "@distkv/core/internal"
 import { Effect, Exit, type Fiber, Stream } from "effect"
 import { ReadAhead } from "../access/admission/ReadAhead.ts"
 import type { Ticket } from "../access/admission/Ticket.ts"
+import { auditBackup } from "../access/Audit.ts"
 import type { Caller } from "../access/Caller.ts"
 import type { Context } from "./CallTable.ts"
 import type { Replies } from "./Replies.ts"
@@ -25,13 +26,13 @@ const sendEntries = ({ backend }: Context, options: EntriesOptions, stream: Sent
   }))
 
 /** The stream is accepted only with its first bytes, so that the client can still ask another node. */
-const sendSnapshot = ({ backend }: Context, options: ReceivedCall["options"], stream: SentStream) => {
+const sendSnapshot = ({ audited, backend }: Context, options: ReceivedCall["options"], stream: SentStream) => {
   let isOpen = false
   const open = (): void => {
     if (!isOpen) stream.open(backend.summary()?.revision ?? 0, backend.summary()?.clusterId)
     isOpen = true
   }
-  const sent = Stream.runForEach(Stream.suspend(() => backend.kv.snapshot(options)), (bytes) => {
+  const sent = Stream.runForEach(auditBackup(audited, Stream.suspend(() => backend.kv.snapshot(options))), (bytes) => {
     open()
     return stream.sendAndWait([bytes])
   })

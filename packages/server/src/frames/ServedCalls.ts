@@ -76,7 +76,7 @@ export class ServedCalls {
   #started: Served | null = null
 
   constructor(serving: Serving, caller: Caller, ticket: Ticket, replies: Replies) {
-    this.#context = { serving, backend: caller.backend, run: serving.run }
+    this.#context = { serving, audited: serving.isTrusted ? null : caller, backend: caller.backend, run: serving.run }
     this.#caller = caller
     this.#ticket = ticket
     this.#replies = replies
@@ -226,9 +226,9 @@ export class ServedCalls {
   }
 
   #traceUnder(span: Tracer.Span): Context {
-    const { backend, serving } = this.#context
+    const { audited, backend, serving } = this.#context
     const run: Context["run"] = (effect) => serving.run(putUnder(span)(effect))
-    return { serving, run, backend: backend.withFibers(run) }
+    return { serving, audited, backend: backend.withFibers(run), run }
   }
 
   /** Runs in the node's turn, so it must not throw. */

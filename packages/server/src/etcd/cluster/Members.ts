@@ -1,6 +1,7 @@
 /** The members of the cluster, and the transfer of leadership. */
 import type { Member } from "@distkv/core"
 import { Effect } from "effect"
+import { actions, audit } from "../../access/Audit.ts"
 import { toNumericId } from "../calls/Ids.ts"
 import { type Call, type Method, unary } from "../calls/Method.ts"
 import { statuses } from "../calls/Status.ts"
@@ -34,9 +35,10 @@ const moveLeader = Effect.fnUntraced(function*(call: Call<"HeaderResponse">, req
   if (role !== "leader") return yield* Effect.fail(statuses.notLeader)
   const target = members.find(({ id }) => toNumericId(id) === request.targetID)
   if (target?.standing !== "voter") return yield* Effect.fail(statuses.badTransferee)
-  yield* kv.transferLeadership(target.id, { timeout: call.timeout }).pipe(
-    Effect.catchTag("NotFound", () => Effect.fail(statuses.badTransferee))
-  )
+  yield* audit(call.caller, actions.transfer(target.id), kv.transferLeadership(target.id, { timeout: call.timeout }))
+    .pipe(
+      Effect.catchTag("NotFound", () => Effect.fail(statuses.badTransferee))
+    )
   return {}
 })
 

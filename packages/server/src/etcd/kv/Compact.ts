@@ -4,6 +4,7 @@
  * `physical` changes nothing: the space is reused after the next checkpoint, and no call can see the difference.
  */
 import { Effect } from "effect"
+import { actions, audit } from "../../access/Audit.ts"
 import type { EtcdNode } from "../calls/EtcdNode.ts"
 import { type Call, type Method, unary } from "../calls/Method.ts"
 import { statuses } from "../calls/Status.ts"
@@ -18,7 +19,8 @@ const compactBefore = Effect.fnUntraced(function*(call: Call<"HeaderResponse">, 
   if (revision > present.revision) return yield* Effect.fail(statuses.futureRevision)
   if (revision <= (lastEmpty.get(call.node) ?? -1)) return yield* Effect.fail(statuses.compacted)
   // Nothing is before revision 1. The store is still asked, because it checks the caller's rights.
-  yield* kv.compact(Math.max(0, revision - 1), { timeout: call.timeout }).pipe(
+  const last = Math.max(0, revision - 1)
+  yield* audit(call.caller, actions.compact(last), kv.compact(last, { timeout: call.timeout })).pipe(
     Effect.catchTag("Compacted", (error) => error.compactRevision === 0 ? Effect.void : Effect.fail(error))
   )
   if (revision <= 1) lastEmpty.set(call.node, revision)

@@ -1,7 +1,8 @@
 /** `KV.Txn`. Most txns become one txn of the store, and need no fiber. `txns/Paths.ts` executes the others. */
-import type { Guard, InvalidRequest, Rights } from "@distkv/core"
-import { denyRange, denyRole } from "@distkv/core/internal"
+import type { Guard, InvalidRequest, Rights, ServiceError, TxnResult } from "@distkv/core"
+import { denyRange, denyRole, type Done } from "@distkv/core/internal"
 import { Cause, Effect, Exit, Option } from "effect"
+import { auditTxn } from "../../access/Audit.ts"
 import { type Call, type Method, unary } from "../calls/Method.ts"
 import { Status, statuses } from "../calls/Status.ts"
 import type { Received } from "../wire/MessageTypes.ts"
@@ -77,7 +78,7 @@ const serveDirectly = (
   failure: Program
 ): void => {
   const txn = { if: guards, then: success.operations, else: failure.operations }
-  call.onEnd(call.backend.txn(txn, { timeout: call.timeout }, (exit) => {
+  const done: Done<TxnResult, ServiceError> = (exit) => {
     if (Exit.isSuccess(exit)) {
       const { responses, revision, succeeded } = exit.value
       return respond(call, tree, succeeded, interpret(succeeded ? success : failure, responses, revision))
@@ -87,7 +88,8 @@ const serveDirectly = (
     // Nothing was changed. The entries to return may have been too many.
     else if (error?._tag === "InvalidRequest") serveByPath(call, tree, false, false)
     else call.failCause(exit.cause)
-  }))
+  }
+  call.onEnd(call.backend.txn(txn, { timeout: call.timeout }, auditTxn(call.caller, call.run, txn, done)))
 }
 
 export const txn: Method = unary({

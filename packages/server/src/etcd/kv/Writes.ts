@@ -1,6 +1,7 @@
 /** `KV.Put` and `KV.DeleteRange`. */
 import { maxDeleteRange } from "@distkv/core"
 import { Cause, Effect, Exit, Option } from "effect"
+import { auditDeleteRange } from "../../access/Audit.ts"
 import { type Call, type Method, unary } from "../calls/Method.ts"
 import { beyondLimit, type Failure, Status, statuses } from "../calls/Status.ts"
 import { encode } from "../wire/Encode.ts"
@@ -90,7 +91,10 @@ export const deleteRange: Method = unary({
     if (keys !== null && previous) return call.fork(Effect.mapError(deleteAndReturn(call, step), explainRefusal))
     const done: Effect.Effect<{ readonly revision: number; readonly deleted?: number }, Failure> = keys === null
       ? readPresent(call, "linearizable")
-      : Effect.mapError(call.backend.kv.deleteRange({ ...keys, timeout: call.timeout }), explainRefusal)
+      : Effect.mapError(
+        auditDeleteRange(call.caller, keys, call.backend.kv.deleteRange({ ...keys, timeout: call.timeout })),
+        explainRefusal
+      )
     call.fork(Effect.map(done, ({ deleted, revision }) => ({ header: call.node.header(revision), deleted })))
   }
 })

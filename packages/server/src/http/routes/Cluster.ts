@@ -3,6 +3,7 @@ import type { ClusterJson, EncryptionJson, MemberJson } from "@distkv/client/int
 import { type DistKvError, InvalidRequest, type Member, type MemberStatus, type Status } from "@distkv/core"
 import { Effect } from "effect"
 import { createHash } from "node:crypto"
+import { type Action, actions, audit } from "../../access/Audit.ts"
 import { jsonAnswer } from "../protocol/Answer.ts"
 import type { Rows } from "../serving/Route.ts"
 import type { Serving } from "../serving/Serving.ts"
@@ -81,9 +82,9 @@ export const encodeCluster = (json: ClusterJson): string =>
     members: json.members.map((member) => ({ ...member, match: text(member.match) }))
   })
 
-const memberAnswer = ({ view }: Serving, change: Effect.Effect<Member, DistKvError>) =>
+const memberAnswer = ({ caller, view }: Serving, action: Action, change: Effect.Effect<Member, DistKvError>) =>
   Effect.map(
-    change,
+    audit(caller, action, change),
     ({ address, http, id, incarnation, publicKey, standing }) =>
       jsonAnswer(JSON.stringify({ id, address, http, publicKey, standing, incarnation }), view.headers())
   )
@@ -102,53 +103,64 @@ export const cluster: Rows<"cluster"> = {
   addMember: {
     operation: "cluster",
     rights: "admin",
-    call: (serving, { payload, query }) => memberAnswer(serving, serving.kv.members.add(payload, query))
+    call: (serving, { payload, query }) =>
+      memberAnswer(serving, actions.member(payload.id, "added"), serving.kv.members.add(payload, query))
   },
   removeMember: {
     operation: "cluster",
     rights: "admin",
-    call: ({ kv, view }, { params: { id }, query }) =>
-      Effect.map(kv.members.remove(id, query), () => jsonAnswer(JSON.stringify({ id }), view.headers()))
+    call: ({ caller, kv, view }, { params: { id }, query }) =>
+      Effect.map(
+        audit(caller, actions.member(id, "removed"), kv.members.remove(id, query)),
+        () => jsonAnswer(JSON.stringify({ id }), view.headers())
+      )
   },
   updateAddress: {
     operation: "cluster",
     rights: "admin",
     call: (serving, { params, payload, query }) =>
-      memberAnswer(serving, serving.kv.members.updateAddress(params.id, payload.address, query))
+      memberAnswer(
+        serving,
+        actions.address(params.id, payload.address),
+        serving.kv.members.updateAddress(params.id, payload.address, query)
+      )
   },
   promoteMember: {
     operation: "cluster",
     rights: "admin",
-    call: (serving, { params, query }) => memberAnswer(serving, serving.kv.members.promote(params.id, query))
+    call: (serving, { params, query }) =>
+      memberAnswer(serving, actions.member(params.id, "promoted"), serving.kv.members.promote(params.id, query))
   },
   demoteMember: {
     operation: "cluster",
     rights: "admin",
-    call: (serving, { params, query }) => memberAnswer(serving, serving.kv.members.demote(params.id, query))
+    call: (serving, { params, query }) =>
+      memberAnswer(serving, actions.member(params.id, "demoted"), serving.kv.members.demote(params.id, query))
   },
   transfer: {
     operation: "cluster",
     rights: "admin",
-    call: ({ kv, view }, { payload, query }) =>
+    call: ({ caller, kv, view }, { payload, query }) =>
       Effect.map(
-        kv.transferLeadership(payload.to, query),
+        audit(caller, actions.transfer(payload.to), kv.transferLeadership(payload.to, query)),
         ({ leader, term }) => jsonAnswer(JSON.stringify({ leader, term: String(term) }), view.headers())
       )
   },
   finishUpgrade: {
     operation: "cluster",
     rights: "admin",
-    call: ({ backend: { access }, view }, { query }) =>
+    call: ({ backend: { access }, caller, view }, { query }) =>
       access === undefined
         ? Effect.fail(new InvalidRequest({ message: "this server has no node that could finish the upgrade" }))
-        : Effect.map(access.finishUpgrade(query), () => jsonAnswer(`{"upgrade":null}`, view.headers()))
+        : Effect.map(audit(caller, actions.upgrade, access.finishUpgrade(query)), () =>
+          jsonAnswer(`{"upgrade":null}`, view.headers()))
   },
   compact: {
     operation: "compact",
     rights: "write",
-    call: ({ kv, view }, { payload, query }) =>
+    call: ({ caller, kv, view }, { payload, query }) =>
       Effect.map(
-        kv.compact(payload.revision, query),
+        audit(caller, actions.compact(payload.revision), kv.compact(payload.revision, query)),
         ({ compactRevision }) => jsonAnswer(`{"compactRevision":"${compactRevision}"}`, view.headers())
       )
   }

@@ -8,6 +8,7 @@ import {
   type ServiceError
 } from "@distkv/core"
 import { Effect } from "effect"
+import { auditDeleteRange } from "../../access/Audit.ts"
 import { type Answer, jsonAnswer } from "../protocol/Answer.ts"
 import type { Rows } from "../serving/Route.ts"
 import type { Serving } from "../serving/Serving.ts"
@@ -23,7 +24,10 @@ const list = ({ kv, view }: Serving, options: ListOptions & AtRevision): Effect.
         `${view.headers(page.revision)}Distkv-Consistency: ${page.consistency}\r\n`
       ))
 
-const deleteRange = ({ kv, view }: Serving, options: DeleteRangeOptions): Effect.Effect<Answer, ServiceError> => {
+const deleteRange = (
+  { caller, kv, view }: Serving,
+  options: DeleteRangeOptions
+): Effect.Effect<Answer, ServiceError> => {
   const range = options.from !== undefined || options.to !== undefined
   const ways = (options.prefix === undefined ? 0 : 1) + (range ? 1 : 0) + (options.all === undefined ? 0 : 1)
   if (ways !== 1) {
@@ -39,7 +43,7 @@ const deleteRange = ({ kv, view }: Serving, options: DeleteRangeOptions): Effect
       })
     )
   }
-  return Effect.map(kv.deleteRange(options), (result) =>
+  return Effect.map(auditDeleteRange(caller, options, kv.deleteRange(options)), (result) =>
     jsonAnswer(
       `{"revision":"${result.revision}","deleted":${result.deleted}` +
         `${result.more === undefined ? "" : `,"more":${result.more}`}}`,

@@ -2,6 +2,7 @@
 import { onlyReads, parseTxn, txnResultText } from "@distkv/client/internal"
 import type { TxnResult } from "@distkv/core"
 import { Result } from "effect"
+import { auditTxn } from "../../access/Audit.ts"
 import { jsonAnswer } from "../protocol/Answer.ts"
 import { writeOptionsOf } from "../protocol/Parameters.ts"
 import { decodeText } from "../protocol/RequestBody.ts"
@@ -16,7 +17,8 @@ const serve: Serve = (exchange, _target, query) => {
     if (Result.isFailure(txn)) return exchange.fail(txn.failure)
     exchange.isRead = onlyReads(txn.success)
     exchange.begin<TxnResult>(
-      (done) => exchange.backend.txn(txn.success, options.success, done),
+      (done) =>
+        exchange.backend.txn(txn.success, options.success, auditTxn(serving.caller, serving.run, txn.success, done)),
       (result) => jsonAnswer(txnResultText(result), serving.view.headers(result.revision))
     )
   })

@@ -13,6 +13,7 @@
 import type { Consistency, Guard } from "@distkv/core"
 import { maxTxnEntries } from "@distkv/core/internal"
 import { Effect } from "effect"
+import { logExecuted, logTxn, logUnknown } from "../../../access/Audit.ts"
 import { type Failure, Status, statuses, unimplemented } from "../../calls/Status.ts"
 import { encode } from "../../wire/Encode.ts"
 import { type Encoded, join, nest } from "../Encoded.ts"
@@ -21,7 +22,7 @@ import { checkRevision, type KvCall, type Present, readPresent, retryIfCompacted
 import { addEntries, explainLoss, listParts, listSeen } from "./Answers.ts"
 import { joinPins, judgeAll, maxPins, type Verdict } from "./Conditions.ts"
 import { flatten } from "./Nested.ts"
-import { compile, interpret, type Outcome } from "./Program.ts"
+import { compile, interpret, type Outcome, type Program } from "./Program.ts"
 import type { Step } from "./Steps.ts"
 import { isWrite, maxOperations, type Path, type Tree, visitAll } from "./Tree.ts"
 
@@ -83,7 +84,12 @@ const commit = (
   const program = compile(steps, returnsEntries)
   const withoutEntries = () => commit(call, steps, guards, false)
   if (program.operations.length > maxOperations) return returnsEntries ? withoutEntries() : Effect.fail(tooManyWrites)
-  return Effect.matchEffect(call.backend.kv.txn({ if: guards, then: program.operations }, { timeout: call.timeout }), {
+  const txn = { if: guards, then: program.operations }
+  const write = Effect.onExit(
+    call.backend.kv.txn(txn, { timeout: call.timeout }),
+    (exit) => logTxn(call.caller, txn, exit)
+  )
+  return Effect.matchEffect(write, {
     onSuccess: ({ responses, revision, succeeded }) =>
       Effect.succeed(succeeded ? interpret(program, responses, revision) : null),
     onFailure: (error) =>
@@ -91,6 +97,13 @@ const commit = (
         ? withoutEntries()
         : Effect.fail(error._tag === "CompareFailed" ? statuses.keyNotFound : error)
   })
+}
+
+/** The deletes of all branches. */
+const listDeletes = (tree: Tree): Program["operations"] => {
+  const steps: Array<Step> = []
+  visitAll(tree, (part) => void ("_tag" in part && part._tag === "Delete" && steps.push(part)))
+  return compile(steps, false).operations
 }
 
 const namesNoLease = (step: Step): boolean => step._tag === "Put" && step.attachment === null
@@ -105,7 +118,10 @@ const commitNested = Effect.fnUntraced(function*(
   if (nestedTxn === undefined) return null
   const { follow, txn } = flatten(tree, returnsEntries)
   const result = yield* Effect.catchTag(
-    nestedTxn(txn, { timeout: call.timeout }),
+    Effect.onError(
+      nestedTxn(txn, { timeout: call.timeout }),
+      (cause) => logUnknown(call.caller, listDeletes(tree), cause)
+    ),
     // The lease of another credential may be on a side that is not taken.
     ["InvalidRequest", "LeaseNotFound"],
     () => Effect.succeed(null)
@@ -116,7 +132,9 @@ const commitNested = Effect.fnUntraced(function*(
     return yield* Effect.fail(result === "CompareFailed" ? statuses.keyNotFound : statuses.leaseNotFound)
   }
   const path = follow(result.taken)
-  return { path, outcome: interpret(compile(listSteps(path), returnsEntries), result.responses, result.revision) }
+  const program = compile(listSteps(path), returnsEntries)
+  yield* logExecuted(call.caller, program.operations, result)
+  return { path, outcome: interpret(program, result.responses, result.revision) }
 })
 
 /** Null if the txn needs no nested txn of the store, or if a step is faulty, which matters only on its path. */

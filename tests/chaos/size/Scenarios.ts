@@ -1,6 +1,7 @@
 /** The scenarios of `npm run chaos -- size`. */
 import { playCold, playCompared } from "./ColdDisks.ts"
 import type { Deployment } from "./Deployment.ts"
+import { playExport } from "./Export.ts"
 import { playExpiring, playLife, playOrdered } from "./Life.ts"
 import type { Records } from "./programs/Records.ts"
 import type { Way } from "./programs/Stores.ts"
@@ -31,5 +32,6 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["expiring", define("the life of a million records that expire together", { run: playExpiring })],
   ["cold", define("gets, a scan and a deletion among a million records on cold, throttled disks", { run: playCold })],
   ["compared", define("two packages read 200,000 records there", { count: 200_000, nodes: 1, run: playCompared })],
-  ["ten-million", define("ten million ordered records on one node", { count: 10_000_000, nodes: 1, run: playOrdered })]
+  ["ten-million", define("ten million ordered records on one node", { count: 10_000_000, nodes: 1, run: playOrdered })],
+  ["export", define("a million records go into another cluster, whose leader is killed", { nodes: 3, run: playExport })]
 ])

@@ -52,6 +52,8 @@ services:
     restart: unless-stopped
     stop_grace_period: 10s
     read_only: true
+    # Many programs, such as gunicorn, do not start without a temporary folder. Its files count towards mem_limit.
+    tmpfs: [/tmp]
     cap_drop: [ALL]
     security_opt: ["no-new-privileges:true"]
 

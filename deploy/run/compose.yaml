@@ -28,6 +28,8 @@ x-replica: &replica
   # The time that the service needs to stop, and 20 s for its node.
   stop_grace_period: 50s
   read_only: true
+  # Many programs, such as gunicorn, do not start without a temporary folder. Its files count towards mem_limit.
+  tmpfs: [/tmp]
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
 

@@ -1,7 +1,7 @@
 /** The replicas of a Compose file, as Compose itself reads it. */
 import { readOutput, system } from "@distkv/harness"
 import assert from "node:assert/strict"
-import { cpSync, mkdirSync, writeFileSync } from "node:fs"
+import { chmodSync, cpSync, mkdirSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import type { Deployment, Replica, Site } from "./Deployment.ts"
 import type { Image } from "./Image.ts"
@@ -22,6 +22,7 @@ interface Service {
   readonly read_only?: boolean
   readonly secrets?: ReadonlyArray<{ readonly source: string; readonly target: string }>
   readonly stop_grace_period: string
+  readonly tmpfs?: ReadonlyArray<string>
   readonly volumes?: ReadonlyArray<{ readonly source: string; readonly target: string }>
 }
 
@@ -47,6 +48,12 @@ const describeReplica = (
     system("cp", "--archive", "--no-target-directory", join(image.root, target), join(directory, source))
     return { source: join(directory, source), target, isWritable: true }
   })
+  const temporary = (service.tmpfs ?? []).map((target, i) => {
+    const source = join(directory, `${name}-tmpfs-${i}`)
+    mkdirSync(source)
+    chmodSync(source, 0o1777)
+    return { source, target, isWritable: true }
+  })
   const secrets = (service.secrets ?? []).map(({ source, target }) => ({
     source: project.secrets[source]!.file,
     target
@@ -59,7 +66,7 @@ const describeReplica = (
       hostname: service.hostname ?? name,
       user: image.user,
       env: { ...image.env, ...service.environment },
-      mounts: [...volumes, ...secrets]
+      mounts: [...volumes, ...temporary, ...secrets]
     },
     // An entry point of the file also drops the image's command.
     command: [

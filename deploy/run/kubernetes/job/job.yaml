@@ -65,6 +65,11 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/distkv
+            # Many programs, such as gunicorn, do not start without a temporary folder.
+            - name: tmp
+              mountPath: /tmp
       volumes:
         - name: data
+          emptyDir: {}
+        - name: tmp
           emptyDir: {}

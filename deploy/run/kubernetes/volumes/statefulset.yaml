@@ -103,6 +103,12 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/distkv
+            # Many programs, such as gunicorn, do not start without a temporary folder.
+            - name: tmp
+              mountPath: /tmp
+      volumes:
+        - name: tmp
+          emptyDir: {}
   volumeClaimTemplates:
     - metadata:
         name: data

@@ -78,6 +78,11 @@ spec:
           volumeMounts:
             - name: data
               mountPath: /var/lib/shop
+            # Many programs, such as gunicorn, do not start without a temporary folder.
+            - name: tmp
+              mountPath: /tmp
       volumes:
         - name: data
+          emptyDir: {}
+        - name: tmp
           emptyDir: {}

@@ -1,5 +1,5 @@
 /** `@distkv/files/internal`: for the other packages, and closed to users. */
-export { codeOf, isInUse, lacksDescriptors } from "./Cause.ts"
+export { codeOf, isInUse, isUnsupported, lacksDescriptors } from "./Cause.ts"
 export { ignoreFile, makeDataDirectory, makeDataDirectorySync } from "./DataDirectory.ts"
 export { holdDirectory } from "./Directories.ts"
 export { findMappedFile, type MappedFile } from "./findMappedFile.ts"

@@ -17,6 +17,7 @@ import { join } from "node:path"
 import { checkConsistencyUnsafe } from "./ConsistencyCheck.ts"
 import { readIdentity } from "./directory/IdentityFile.ts"
 import { MarkFile } from "./directory/MarkFile.ts"
+import { keepOwner } from "./directory/Ownership.ts"
 import { takeDirectory } from "./directory/Replacement.ts"
 import { isPartlyAside, setAside } from "./directory/SettingAside.ts"
 import { noRoomForIndex } from "./expiry/IndexBuild.ts"
@@ -76,6 +77,7 @@ export const defragment = (given: LmdbSettings): Effect.Effect<Defragmented, Sta
     if (!existsSync(join(directory, "state.mdb"))) {
       return yield* new InvalidRequest({ message: `${directory} does not contain a node's data` })
     }
+    yield* keepOwner(directory)
     const lock = settings.lock ?? (yield* takeDirectory(directory))
     const { usedBytes } = yield* Effect.scoped(
       Effect.flatMap(
@@ -98,6 +100,7 @@ const openForNode = Effect.fnUntraced(
     if (lock === undefined && !existing && isPartlyAside(directory)) {
       yield* setAside({ directory, markFile, others: [] })
     }
+    if (existing) yield* keepOwner(directory)
     const failStop = new FailStop()
     const stores = Context.add(yield* openStores(settings, failStop), StorageOptions, { ...given, directory })
     return Context.add(stores, AnnounceClose, (): void => {

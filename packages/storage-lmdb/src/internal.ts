@@ -1,5 +1,6 @@
 /** `@distkv/storage-lmdb/internal`: for the server, and closed to users. It does not load LMDB. */
 export { readHolder } from "./directory/HolderFile.ts"
+export { keepOwner } from "./directory/Ownership.ts"
 export { beginSettingAside, isPartlyAside, setAside } from "./directory/SettingAside.ts"
 export { Disk, realDisk } from "./io/Disk.ts"
 export { requireSync } from "./io/requireSync.ts"

@@ -21,6 +21,14 @@ describe("init and keys", () => {
       assert.strictEqual(shown.stdout, first.stdout)
     }))
 
+  it.live.skipIf(process.getuid?.() !== 0)("root makes keys for the directory's owner", () =>
+    Effect.gen(function*() {
+      const dir = yield* temporaryDirectory
+      fs.chownSync(dir, 12_345, 12_345)
+      assert.strictEqual((yield* runCommand(["init", "--data-dir", dir])).status, 0)
+      assert.deepStrictEqual(fs.readdirSync(dir).filter((name) => fs.statSync(path.join(dir, name)).uid === 0), [])
+    }))
+
   it.live("init makes an RSA key where one is asked for", () =>
     Effect.gen(function*() {
       const dir = yield* temporaryDirectory

@@ -15,6 +15,7 @@ import { Effect } from "effect"
 import { dirname, join, resolve } from "node:path"
 import { started } from "../io/Failure.ts"
 import { type DirectoryLock, lockDirectory } from "./DirectoryLock.ts"
+import { keepOwner } from "./Ownership.ts"
 
 /** Names of the subfolder before and after the commit point, and of the folder in it for the old data. */
 const unfinished = "replacement.unfinished"
@@ -37,12 +38,14 @@ export interface Replacement {
 
 /**
  * Starts replacing a directory's data. Creates the directory if it is missing, and locks it until the scope is closed.
+ * The files that root creates meanwhile get the directory's owner.
  */
 export const replace = Effect.fnUntraced(function*(
   place: string
 ): Effect.fn.Return<Replacement, AlreadyOpened | StorageFailed, Scope.Scope> {
   const home = resolve(place)
   const directory = join(home, unfinished)
+  const giveToOwner = yield* keepOwner(home)
   yield* started(`the directory ${home} cannot be used`, () => makeDataDirectory(home))
   const lock = yield* takeDirectory(home)
   yield* Effect.addFinalizer(() => Effect.ignore(started("removing unfinished data", () => remove(directory))))
@@ -51,6 +54,8 @@ export const replace = Effect.fnUntraced(function*(
     for (const name of ["lock", ignoreFile]) await remove(join(directory, name))
     await checkMovable(home, await fileSystem.readdir(directory))
     await makeDirectory(join(directory, leaving))
+    // After a crash, the owner's node must be able to finish the replacement.
+    giveToOwner()
     await move(directory, join(home, whole))
   })
   const put = started(

@@ -7,7 +7,8 @@
 import { StorageFailed } from "@distkv/core"
 import { syncDirectory } from "@distkv/files"
 import { fileSystem } from "@distkv/files/internal"
-import { chmod, chown, lstat, open, stat } from "node:fs/promises"
+import { constants, type Stats } from "node:fs"
+import { lstat, open, stat } from "node:fs/promises"
 import { join } from "node:path"
 import { crc32 } from "node:zlib"
 import { MarkFile } from "../directory/MarkFile.ts"
@@ -52,23 +53,29 @@ const sumRows = (root: Root): number => {
   return sum
 }
 
-const copyState = async (path: string, copy: string): Promise<void> => {
-  const sum = await withRoot(path, async (root) => {
-    await root.backup(copy, true)
-    return sumRows(root)
-  })
-  const { gid, mode, uid } = await stat(path)
-  await chmod(copy, mode)
-  // An administrator may run this for the node's user.
-  if ((await stat(copy)).uid !== uid) await chown(copy, uid, gid)
-  if (await withRoot(copy, sumRows) !== sum) throw new Error("its copy differs from it; check the disk")
-  const file = await open(copy, "r+")
+/**
+ * Gives the copy the state's owner and mode, and makes it durable. Root may run this for the node's user, who can put a
+ * link in the copy's place. So the copy is changed only through a descriptor.
+ */
+const finishCopy = async (copy: string, { gid, mode, uid }: Stats): Promise<void> => {
+  const file = await open(copy, constants.O_RDWR | constants.O_NOFOLLOW)
   try {
+    const made = await file.stat()
+    if (!made.isFile() || made.nlink > 1) throw new Error(`${copy} was replaced by another file`)
+    await file.chmod(mode)
+    if (made.uid !== uid) await file.chown(uid, gid)
     await file.sync()
   } finally {
     await file.close()
   }
 }
+
+/** Returns the checksum of the rows. */
+const copyState = (path: string, copy: string): Promise<number> =>
+  withRoot(path, async (root) => {
+    await root.backup(copy, true)
+    return sumRows(root)
+  })
 
 /** Writes both slots, since the older one counts if the newer one is damaged. */
 const lowerMark = async ({ markFile, stepped }: DefragmentOptions, bytes: number): Promise<void> => {
@@ -102,8 +109,10 @@ export const defragmentState = async (options: DefragmentOptions): Promise<Defra
     })
   }
   try {
-    await copyState(path, copy)
+    const sum = await copyState(path, copy)
     stepped?.()
+    await finishCopy(copy, before)
+    if (await withRoot(copy, sumRows) !== sum) throw new Error("its copy differs from it; check the disk")
     const { size: bytesAfter } = await stat(copy)
     await lowerMark(options, bytesAfter)
     await fileSystem.rename(copy, path)

@@ -1,6 +1,6 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { cpSync, statSync, truncateSync } from "node:fs"
+import { cpSync, linkSync, rmSync, statSync, symlinkSync, truncateSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { LmdbStorage } from "../../src/index.ts"
 import { Disk, realDisk } from "../../src/io/Disk.ts"
@@ -56,6 +56,24 @@ describe("defragmenting", () => {
       truncateSync(join(images[0]!, "defragmented.snapshot"), 5000)
       for (const image of images) assert.deepStrictEqual([yield* identify(image), listTemporary(image)], [id, []])
     }))
+
+  it.live.each([symlinkSync, linkSync])(
+    "changes no file behind a link that has replaced its copy (%#)",
+    (link) =>
+      Effect.gen(function*() {
+        const { directory, id } = yield* prepare
+        const [other, copy] = [join(yield* temporaryDirectory, "other"), join(directory, "defragmented.snapshot")]
+        writeFileSync(other, "", { mode: 0o700 })
+        const stepped = () => {
+          rmSync(copy)
+          link(other, copy)
+        }
+        const options = { directory, markFile: join(directory, "mark"), usedBytes: 0, freeBytes: 1e9, stepped }
+        const outcome = yield* Effect.promise(() => defragmentState(options).then(() => "done", String))
+        assert.match(outcome, /ELOOP|was replaced by another file/)
+        assert.deepStrictEqual([statSync(other).mode & 0o777, yield* identify(directory)], [0o700, id])
+      })
+  )
 
   it.live("is refused without room for the copy, while the node runs, and for a file that was cut short", () =>
     Effect.gen(function*() {

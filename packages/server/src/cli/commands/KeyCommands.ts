@@ -13,6 +13,18 @@ const loadKeys = Effect.map(Effect.promise(() => import("@distkv/transport-ssh")
 const onFiles = <A, E extends { readonly _tag: string; readonly message: string }, R>(effect: Effect.Effect<A, E, R>) =>
   Effect.mapError(effect, (error) => error._tag === "StorageFailed" ? failed(error.message) : error)
 
+/** Runs a change of key files. Those that root creates get the directory's owner, whose node must read them. */
+const changeFiles = <A, E extends { readonly _tag: string; readonly message: string }>(
+  dataDir: string,
+  change: Effect.Effect<A, E>
+) =>
+  Effect.promise(() => import("@distkv/storage-lmdb/internal")).pipe(
+    Effect.flatMap(({ keepOwner }) => keepOwner(dataDir)),
+    Effect.andThen(change),
+    Effect.scoped,
+    onFiles
+  )
+
 /** Instructions for exchanging keys by hand. */
 export const keyExchangeSteps = (dataDir: string, line: string): ReadonlyArray<string> => [
   "This node's public key. Replicas with a secret and --peers exchange their keys by themselves. In a cluster made " +
@@ -37,7 +49,7 @@ export const initCommand = Command.make("init", {
 }, ({ dataDir, keyType }) =>
   Effect.gen(function*() {
     const keys = yield* loadKeys
-    const { created, key } = yield* onFiles(keys.init(dataDir, { keyType }))
+    const { created, key } = yield* changeFiles(dataDir, keys.init(dataDir, { keyType }))
     if (yield* Json) {
       return yield* printJson({ created, publicKey: key.publicKey, fingerprint: key.fingerprint, file: key.file })
     }
@@ -80,7 +92,7 @@ const authorize = Command.make("authorize", {
 }, ({ dataDir, file }) =>
   Effect.gen(function*() {
     const keys = yield* loadKeys
-    const { added, known } = yield* onFiles(keys.authorize(dataDir, file))
+    const { added, known } = yield* changeFiles(dataDir, keys.authorize(dataDir, file))
     if (yield* Json) return yield* printJson({ added, known })
     for (const key of added) yield* printLine(`authorized ${key.fingerprint} ${escapeField(key.comment)}`.trimEnd())
     for (const key of known) yield* printLine(`${key.fingerprint} is already authorized (${key.file}:${key.line})`)
@@ -94,7 +106,7 @@ const revoke = Command.make("revoke", {
 }, ({ dataDir, fingerprint }) =>
   Effect.gen(function*() {
     const keys = yield* loadKeys
-    const removed = yield* onFiles(keys.revoke(dataDir, fingerprint))
+    const removed = yield* changeFiles(dataDir, keys.revoke(dataDir, fingerprint))
     if (yield* Json) return yield* printJson({ removed })
     for (const key of removed) yield* printLine(`revoked ${key.fingerprint} (${key.file}:${key.line})`)
   })).pipe(

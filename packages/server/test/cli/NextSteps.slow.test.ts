@@ -2,6 +2,7 @@
 import { DistKv, DistKvLayer, MemoryLogStore, MemoryStateStore, MemoryTransport } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Stream } from "effect"
+import { execSync } from "node:child_process"
 import * as fs from "node:fs"
 import * as path from "node:path"
 import { replacementSteps } from "../../src/cli/node/ReplacementSteps.ts"
@@ -20,6 +21,17 @@ describe("the steps that replace a damaged node", () => {
     })
     assert.deepStrictEqual(found, [[true, false], [false, true], [true, true]])
   })
+
+  it.live("empty the directory behind a link, which systemd would make again", () =>
+    Effect.gen(function*() {
+      const dir = yield* temporaryDirectory
+      const [link, real] = [path.join(dir, "link"), path.join(dir, "private data")]
+      fs.mkdirSync(real)
+      fs.writeFileSync(path.join(real, "identity.json"), "damaged")
+      fs.symlinkSync(real, link)
+      execSync(replacementSteps(link, undefined, "replicas").filter((line) => line.startsWith("  ")).join("\n"))
+      assert.deepStrictEqual([fs.readdirSync(real), fs.readdirSync(`${real}.damaged`)], [[], ["identity.json"]])
+    }))
 
   it.live("leave out keys and members if start has --peers", () =>
     Effect.gen(function*() {

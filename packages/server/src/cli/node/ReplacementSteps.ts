@@ -1,6 +1,6 @@
 /** The commands that replace a node whose data cannot be trusted, in order and ready to copy. */
 import { isToBeReplaced, StorageFailed } from "@distkv/core"
-import { Effect } from "effect"
+import { Effect, Result } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
 import { noteLine, shellWord } from "../Output.ts"
@@ -16,6 +16,19 @@ const readNodeId = (dataDir: string): string => {
   return "ID"
 }
 
+/**
+ * The real path of a directory that must stay in its place; else undefined. A mount point cannot be moved. Moving a
+ * link, as under systemd's `DynamicUser`, leaves the data behind, and the link is made again at the next start.
+ */
+const findFixedPath = (home: string): string | undefined =>
+  Result.getOrUndefined(
+    Result.try(() =>
+      fs.lstatSync(home).isSymbolicLink() || fs.statSync(home).dev !== fs.statSync(path.dirname(home)).dev
+        ? fs.realpathSync(home)
+        : undefined
+    )
+  )
+
 /** How the node's cluster was made. A directory does not show it, and neither does `--join` with a secret. */
 export type ClusterKind = "replicas" | "byHand" | "unknown"
 
@@ -26,9 +39,13 @@ export const replacementSteps = (
   kind: ClusterKind = "unknown"
 ): ReadonlyArray<string> => {
   const home = path.resolve(dataDir)
-  const [place, kept] = [shellWord(home), shellWord(`${home}.damaged`)]
+  const fixed = findFixedPath(home)
+  const [place, kept] = [shellWord(home), shellWord(`${fixed ?? home}.damaged`)]
   const mark = markFile === undefined ? undefined : shellWord(path.resolve(markFile))
-  const moves = [`  mv ${place} ${kept}`, ...(mark === undefined ? [] : [`  mv ${mark} ${kept}/`])]
+  const moves = [
+    fixed === undefined ? `  mv ${place} ${kept}` : `  mkdir -m 700 ${kept} && mv ${shellWord(fixed)}/* ${kept}/`,
+    ...(mark === undefined ? [] : [`  mv ${mark} ${kept}/`])
+  ]
   const forReplicas = [
     "In a cluster of replicas (--peers), give it an empty volume, or move its data away:",
     ...moves,

@@ -21,6 +21,11 @@ import { chooseBufferOption, chooseCodeOptions, chooseHeapOptions, chooseStreami
 // Log rotation sends SIGUSR1. Without a handler, Node would open its debugger, which asks for no token.
 if (process.platform !== "win32") process.on("SIGUSR1", () => undefined)
 
+const command = process.argv.slice(2).find((argument) => !argument.startsWith("-"))
+
+// A reload may come while the program loads. It needs no action then, since the node has yet to read its files.
+if (command === "start") process.on("SIGHUP", () => undefined)
+
 const self = realpathSync(fileURLToPath(import.meta.url))
 const packageDir = dirname(dirname(self))
 const sources = join(packageDir, "src", "main.ts")
@@ -78,7 +83,6 @@ const entry = () => {
 
 const givenOptions = [...process.execArgv, ...(process.env["NODE_OPTIONS"] ?? "").split(/\s+/)]
 
-const command = process.argv.slice(2).find((argument) => !argument.startsWith("-"))
 const runsNodes = ["start", "run", "demo"].includes(command)
 const runsCommand = ["lock", "elect", "run"].includes(command) && process.argv.includes("--")
 const servesRedis = command === "run" || process.env["DISTKV_REDIS"] !== undefined ||

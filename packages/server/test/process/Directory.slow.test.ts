@@ -229,6 +229,19 @@ describe("a node and its directory", () => {
       assert.strictEqual((yield* within("the node closes", closing, node.ended)).status, 0)
     }), 60_000)
 
+  it.live("a SIGHUP that comes while the program loads does not end it", () =>
+    Effect.gen(function*() {
+      const hook = `import { registerHooks } from "node:module"
+        registerHooks({ resolve(name, context, next) {
+          if (/(main\\.ts|distkv\\.bundle\\.mjs)$/.test(name)) console.error("sent", process.kill(process.pid, "SIGHUP"))
+          return next(name, context)
+        } })`
+      const nodeFlags = ["--import", `data:text/javascript,${encodeURIComponent(hook)}`]
+      const { signal, status, stderr } = yield* runProgram(["start", "--help"], { nodeFlags })
+      assert.deepStrictEqual([status, signal], [0, null])
+      assert.include(stderr, "sent true")
+    }), 60_000)
+
   it.live("a SIGHUP that comes before it is ready does not end it", () =>
     Effect.gen(function*() {
       const dir = path.join(yield* temporaryDirectory, "n1")

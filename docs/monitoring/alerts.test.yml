@@ -240,6 +240,19 @@ tests:
 
   - interval: 1m
     input_series:
+      - { series: 'distkv_tokens_expiring{job="bad",instance="n1"}', values: 1x30 }
+      - { series: 'distkv_tokens_expiring{job="good",instance="n1"}', values: 0x30 }
+    alert_rule_test:
+      - alertname: DistkvTokenExpiring
+        eval_time: 20m
+        exp_alerts:
+          - exp_labels: { severity: warning, job: bad }
+            exp_annotations:
+              summary: "A token of bad expires soon."
+              description: "Find it with distkv token list. Give its clients a new one, and revoke it."
+
+  - interval: 1m
+    input_series:
       - { series: 'distkv_tls_certificate_expiry_timestamp_seconds{job="bad",instance="n1"}', values: 1200000x30 }
       - { series: 'distkv_tls_certificate_expiry_timestamp_seconds{job="good",instance="n1"}', values: 1300000x30 }
     alert_rule_test:
@@ -249,7 +262,7 @@ tests:
           - exp_labels: { severity: warning, job: bad, instance: n1 }
             exp_annotations:
               summary: "The certificate of n1 has less than 14 days left."
-              description: "Replace the files. The node reloads them by itself."
+              description: "It may be that of a CA. Replace the files, which the node reloads by itself."
 
   - interval: 1m
     input_series:

@@ -199,12 +199,20 @@ groups:
           summary: "{{ $labels.instance }} refuses more than one request a second for its credentials."
           description: "Look for a client with an expired, revoked or too narrow token."
 
+      - alert: DistkvTokenExpiring
+        expr: max by (job) (distkv_tokens_expiring) > 0
+        for: 15m
+        labels: { severity: warning }
+        annotations:
+          summary: "A token of {{ $labels.job }} expires soon."
+          description: "Find it with distkv token list. Give its clients a new one, and revoke it."
+
       - alert: DistkvCertificateExpiring
         expr: distkv_tls_certificate_expiry_timestamp_seconds - time() < 14 * 86400
         labels: { severity: warning }
         annotations:
           summary: "The certificate of {{ $labels.instance }} has less than 14 days left."
-          description: "Replace the files. The node reloads them by itself."
+          description: "It may be that of a CA. Replace the files, which the node reloads by itself."
 
       - alert: DistkvCertificateNotReloaded
         expr: increase(distkv_tls_reloads_failed_total[1h]) > 0

@@ -1,11 +1,12 @@
 /** The HTTP interface of one node: `DistKv` served on an `HttpListener`. */
 import { type EncryptionJson, maxTimeoutMs } from "@distkv/client/internal"
 import { DistKv, type DurationInput, type InvalidRequest } from "@distkv/core"
-import { backendFor, maxTimerMs, Spans } from "@distkv/core/internal"
+import { type Backend, backendFor, maxTimerMs, Spans } from "@distkv/core/internal"
 import { Context, Effect, Layer, Result, type Scope } from "effect"
 import { monitorEventLoopDelay } from "node:perf_hooks"
 import { getHeapStatistics } from "node:v8"
 import type { Pools } from "./access/admission/Limits.ts"
+import { listExpiringTokens, warnOfExpiringTokens } from "./access/Expiry.ts"
 import { type GateOptions, openGate } from "./access/Gate.ts"
 import type { EtcdParts, EtcdServer } from "./etcd/EtcdServer.ts"
 import { Dispatcher } from "./http/Dispatcher.ts"
@@ -93,7 +94,7 @@ const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spa
     metrics: new RequestMetrics(),
     heads: new Heads(),
     outbox: new Outbox(),
-    sample: yield* processSample(gate.pools, listener),
+    sample: yield* processSample(gate.pools, listener, backend),
     run,
     sampled: spans === null ? null : new WeakMap(),
     encryption: options.encryption ?? null,
@@ -109,6 +110,7 @@ const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spa
       shared.state.stopped = true
     })
   ))
+  if (backend.access !== undefined) yield* Effect.forkScoped(warnOfExpiringTokens(backend.access.known))
   yield* countDropped(shared, listener)
   const draining = yield* Effect.cached(drain(shared, listener, drainTimeoutMs))
   const { handle } = new Dispatcher(shared, yield* makeDecoder)
@@ -151,7 +153,8 @@ const loopResolutionMs = 100
 
 const processSample = (
   pools: Pools,
-  listener: typeof HttpListener.Service
+  listener: typeof HttpListener.Service,
+  backend: Backend
 ): Effect.Effect<Effect.Effect<ProcessSample>, never, Scope.Scope> =>
   Effect.map(
     Effect.acquireRelease(
@@ -180,6 +183,7 @@ const processSample = (
         return {
           loopDelaySeconds,
           tls: listener.tls,
+          tokens: listExpiringTokens(backend.access?.known, Date.now()),
           cpuSeconds: (system + user) / 1e6,
           startSeconds: performance.timeOrigin / 1000,
           residentBytes: memory.rss,

@@ -29,7 +29,7 @@ const scrapeNode = async (): Promise<string> => {
     }),
     fill({ peers, store: fill() }),
     fill({ outcomes: [["get", [["ok", 1]]]], durations: [["get", fill({ buckets: [] })]] }),
-    fill({ loopDelaySeconds: [["0.5", 1]], tls: fill() }),
+    fill({ loopDelaySeconds: [["0.5", 1]], tls: fill(), tokens: [fill()] }),
     { read: fill({ buckets: [] }), write: fill({ buckets: [] }) }
   )
 }

@@ -88,6 +88,21 @@ describe("a node's certificate", () => {
       assert.match(yield* (yield* withPair(yield* issue({ by: old }))).write(old.cert), /^Unreachable: .*has expired/)
     }))
 
+  it.live("a CA that expires before it sets its end, and is named in a warning", () =>
+    Effect.gen(function*() {
+      const dir = yield* temporaryDirectory
+      const ca = yield* issue({ isAuthority: true, subject: "CN=ending", days: [-80, 1] })
+      const [{ cert, key }, clientCaFile] = [yield* issue({ by: ca }), path.join(dir, "clients.crt")]
+      fs.writeFileSync(clientCaFile, ca.cert)
+      const inChain = writePair(path.join(dir, "chain"), { cert: cert + ca.cert, key })
+      for (const tls of [inChain, { ...writePair(dir, yield* issue()), clientCaFile }]) {
+        const node = yield* listening({ tls })
+        const end = new X509Certificate(ca.cert).validToDate
+        assert.strictEqual(node.tls?.expiresAtMs, end.getTime())
+        yield* node.logs(`expires on ${end.toISOString()}: replace it in ${tls.clientCaFile ?? tls.certFile}`)
+      }
+    }))
+
   it.live("it is replaced once both files are written, and when a link is swapped", () =>
     Effect.gen(function*() {
       const dir = yield* temporaryDirectory

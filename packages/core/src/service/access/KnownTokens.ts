@@ -38,6 +38,10 @@ export class KnownTokens {
     return this.state.machine.tables.tokens.count === 0
   }
 
+  all(): ReadonlyArray<Token> {
+    return this.state.machine.tables.tokens.all()
+  }
+
   find(hash: string): Token | undefined {
     return this.state.machine.tables.tokens.find(hash)
   }

@@ -12,12 +12,14 @@ export interface CertificatePair {
   readonly issuers: ReadonlyArray<X509Certificate>
   /** The fingerprints of the authorities of client certificates. Without any, clients are not asked for one. */
   readonly authorities: ReadonlySet<string>
+  /** Of the whole chain and those authorities, the certificate that expires first, and its file. */
+  readonly firstToExpire: { readonly certificate: X509Certificate; readonly file: string }
   readonly context: SecureContextOptions
 }
 
 export type TlsContents = readonly [cert: Buffer, key: Buffer, clientCa: Buffer | undefined]
 
-const oneLine = (name: string | undefined): string => JSON.stringify((name ?? "").replaceAll("\n", ", "))
+export const oneLine = (name: string | undefined): string => JSON.stringify((name ?? "").replaceAll("\n", ", "))
 
 const flawOfDates = ({ validFromDate, validToDate }: X509Certificate, nowMs: number): string | undefined => {
   if (validToDate.getTime() < nowMs) return `expired on ${validToDate.toISOString()}: renew it`
@@ -63,7 +65,12 @@ export const pairOf = (
       try: () => createSecureContext(context),
       catch: (cause) => about(`cannot be used: ${describeThrown(cause)}`)
     })
-    return { leaf, issuers, authorities: new Set(authorities.map((one) => one.fingerprint256)), context }
+    const firstToExpire = [
+      ...[leaf, ...issuers].map((certificate) => ({ certificate, file: certFile })),
+      ...clientCaFile === undefined ? [] : authorities.map((certificate) => ({ certificate, file: clientCaFile }))
+    ].reduce((first, next) => next.certificate.validToDate < first.certificate.validToDate ? next : first)
+    const fingerprints = new Set(authorities.map((one) => one.fingerprint256))
+    return { leaf, issuers, authorities: fingerprints, firstToExpire, context }
   })
 
 const serverAuth = "1.3.6.1.5.5.7.3.1"

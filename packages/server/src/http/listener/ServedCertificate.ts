@@ -9,12 +9,12 @@ import { describeThrown } from "@distkv/core/internal"
 import { fileSystem } from "@distkv/files/internal"
 import { Clock, Effect, Result, Semaphore } from "effect"
 import { resolve } from "node:path"
+import { dayMs, expiresSoon } from "../../access/Expiry.ts"
 import type { TlsFiles } from "../../options/ServerConfig.ts"
-import { type CertificatePair, doubtsAbout, pairOf, type TlsContents } from "./CertificatePair.ts"
+import { type CertificatePair, doubtsAbout, oneLine, pairOf, type TlsContents } from "./CertificatePair.ts"
 import { CertifiedClients } from "./CertifiedClients.ts"
 
 const pollMs = 500
-const dayMs = 86_400_000
 
 const read = (what: string, file: string): Effect.Effect<Buffer, string> =>
   Effect.tryPromise({
@@ -69,8 +69,9 @@ export class ServedCertificate {
     }).pipe(Effect.mapError((message) => new InvalidRequest({ message })))
   }
 
+  /** The earliest end of a certificate that connections need. */
   get expiresAtMs(): number {
-    return this.pair.leaf.validToDate.getTime()
+    return this.pair.firstToExpire.certificate.validToDate.getTime()
   }
 
   /** Follows the files until it is interrupted. `host` is the name under which clients reach the node. */
@@ -112,25 +113,26 @@ export class ServedCertificate {
   #announce(host: string): Effect.Effect<void> {
     return Effect.gen({ self: this }, function*() {
       const name = `the TLS certificate ${this.#files.certFile}`
-      yield* Effect.logInfo(`serving ${name}, valid until ${this.pair.leaf.validToDate.toISOString()}`)
+      yield* Effect.logInfo(`serving ${name}, valid until ${new Date(this.expiresAtMs).toISOString()}`)
       for (const doubt of doubtsAbout(this.pair, host, yield* Clock.currentTimeMillis)) {
         yield* Effect.logWarning(`${name} ${doubt}`)
       }
     })
   }
 
-  /** Warns daily in the last 14 days, or in the last sixth of a shorter life, and when the certificate expires. */
+  /** Warns daily once a certificate expires soon, and when it has expired. */
   #remind(): Effect.Effect<void> {
     return Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {
-      const { validFromDate, validToDate } = this.pair.leaf
+      const { certificate, file } = this.pair.firstToExpire
       const leftMs = this.expiresAtMs - nowMs
-      const noticeMs = Math.min(14 * dayMs, (this.expiresAtMs - validFromDate.getTime()) / 6)
-      if (leftMs > noticeMs || nowMs < this.#remindAtMs) return Effect.void
+      const isDue = expiresSoon(certificate.validFromDate.getTime(), this.expiresAtMs, nowMs)
+      if (!isDue || nowMs < this.#remindAtMs) return Effect.void
       this.#remindAtMs = nowMs + (leftMs > 0 ? Math.min(leftMs, dayMs) : dayMs)
-      const rest = `on ${validToDate.toISOString()}: renew ${this.#files.certFile}`
-      return leftMs > 0
-        ? Effect.logWarning(`the TLS certificate expires ${rest}`)
-        : Effect.logError(`the TLS certificate expired ${rest}`)
+      const [name, remedy] = certificate === this.pair.leaf
+        ? ["the TLS certificate", `renew ${file}`]
+        : [`the TLS certificate of the CA ${oneLine(certificate.subject)}`, `replace it in ${file}`]
+      const rest = `on ${certificate.validToDate.toISOString()}: ${remedy}`
+      return leftMs > 0 ? Effect.logWarning(`${name} expires ${rest}`) : Effect.logError(`${name} expired ${rest}`)
     })
   }
 }

@@ -1,6 +1,7 @@
 /** `/metrics` in the Prometheus text format 0.0.4. Labels never contain keys, so their number is bounded. */
 import { type NodeMetrics, type Status, version } from "@distkv/core"
 import { bucketBounds, type CallDurations, type Durations } from "@distkv/core/internal"
+import type { ExpiringToken } from "../../access/Expiry.ts"
 import type { HttpListener } from "../listener/HttpListener.ts"
 import { writeBackupMetrics } from "./BackupMetrics.ts"
 import { Exposition, type Labels } from "./Exposition.ts"
@@ -17,6 +18,8 @@ export interface ProcessSample {
   readonly loopDelaySeconds: ReadonlyArray<readonly [quantile: string, seconds: number]>
   /** Null without TLS. */
   readonly tls: HttpListener["Service"]["tls"]
+  /** The earliest first. */
+  readonly tokens: ReadonlyArray<ExpiringToken>
   readonly cpuSeconds: number
   /** When the process started, in seconds since 1970. */
   readonly startSeconds: number
@@ -40,6 +43,7 @@ export const render = (
   keyValue(out, requests)
   runtime(out, requests, sample)
   certificate(out, sample)
+  tokenExpiry(out, sample)
   return out.text + standard(sample)
 }
 
@@ -105,11 +109,26 @@ const certificate = (out: Exposition, { tls }: ProcessSample): void => {
   if (tls === null) return
   out.gauge(
     "tls_certificate_expiry_timestamp_seconds",
-    "When the certificate ends, as Unix time.",
+    "When the first certificate of the chain or of the client CAs expires, as Unix time.",
     tls.expiresAtMs / 1000
   )
   out.counter("tls_reloads_failed_total", "Times that new certificate files could not be used.", tls.failedReloads)
   out.counter("tls_handshakes_failed_total", "TLS handshakes that failed.", tls.failedHandshakes)
+}
+
+/** No label names a token, since only admins may list them. */
+const tokenExpiry = (out: Exposition, { tokens }: ProcessSample): void => {
+  const [first] = tokens
+  out.gauge(
+    "token_expiry_timestamp_seconds",
+    "When the next token expires, as Unix time.",
+    first === undefined ? null : first.expiresAt / 1000
+  )
+  out.gauge(
+    "tokens_expiring",
+    "Tokens in their last 14 days, or in the last sixth of a shorter life.",
+    tokens.filter(({ isSoon }) => isSoon).length
+  )
 }
 
 const raft = (out: Exposition, status: Status, node: NodeMetrics): void => {

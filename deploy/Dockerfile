@@ -13,6 +13,7 @@ RUN chmod 644 /usr/local/lib/healthcheck.mjs
 # A number, because Kubernetes cannot tell from a name that the user is not root.
 USER 1000:1000
 ENV DISTKV_DATA_DIR=/var/lib/distkv
+# Mount a named volume here. Otherwise the data is in an anonymous one, which docker run --rm deletes.
 VOLUME /var/lib/distkv
 
 # HTTP for clients, and SSH for replicas. HTTP stays on loopback until DISTKV_HTTP is set.
@@ -23,4 +24,5 @@ HEALTHCHECK --interval=10s --timeout=5s --start-period=60s --retries=6 \
   CMD ["node", "/usr/local/lib/healthcheck.mjs", "/livez"]
 
 ENTRYPOINT ["distkv"]
+# The node serves once it has DISTKV_PEERS and a secret, or DISTKV_BOOTSTRAP_IF_NEW=true for a single node.
 CMD ["start"]

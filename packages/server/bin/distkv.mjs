@@ -7,7 +7,7 @@
  * Commands that run nodes need the options of `tuning.mjs`, so for them the program is restarted in the same process.
  */
 import { spawn, spawnSync } from "node:child_process"
-import { existsSync, readdirSync, realpathSync, statSync } from "node:fs"
+import { existsSync, readdirSync, realpathSync, statSync, writeFileSync } from "node:fs"
 import * as module from "node:module"
 import { constants } from "node:os"
 import { dirname, join } from "node:path"
@@ -25,6 +25,15 @@ const command = process.argv.slice(2).find((argument) => !argument.startsWith("-
 
 // A reload may come while the program loads. It needs no action then, since the node has yet to read its files.
 if (command === "start") process.on("SIGHUP", () => undefined)
+
+// Node 24 appears as MainThread in ps and top. Setting process.title would also erase the arguments there.
+if (process.platform === "linux") {
+  try {
+    writeFileSync("/proc/self/comm", "distkv", { flag: "r+" })
+  } catch {
+    // Without a writable /proc, the process keeps its name.
+  }
+}
 
 const self = realpathSync(fileURLToPath(import.meta.url))
 const packageDir = dirname(dirname(self))

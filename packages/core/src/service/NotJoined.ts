@@ -8,7 +8,8 @@ export const awaitsJoin = ({ address, id, parts: { permit, publicKey }, replica 
     ? `${id} does not belong to a cluster yet: ${replica.report.waiting ?? "it is looking for other replicas"}`
     : permit?.readStatus().problem != null
     ? `${id} does not belong to a cluster yet: ${permit.readStatus().problem}`
-    : `${id} does not belong to a cluster yet. Start it with peers and a secret (DISTKV_PEERS, DISTKV_SECRET). ` +
+    : `${id} does not belong to a cluster yet. Start it with peers and a secret (DISTKV_PEERS, DISTKV_SECRET), ` +
+      "or as a single node with --bootstrap-if-new (DISTKV_BOOTSTRAP_IF_NEW=true; bootstrap in code). " +
       "To add it to a cluster made by hand, run this command on the machine of a member (or add --endpoint URL): " +
       `distkv member add ${id} --address ${address} --public-key '${publicKey}'`
 

@@ -4,6 +4,8 @@ import { OwnDisk, StorageOptions } from "@distkv/core/internal"
 import { Effect, Layer, Result } from "effect"
 import { readFileSync, realpathSync } from "node:fs"
 
+const anonymousVolume = "an anonymous volume"
+
 /** The kind of storage that holds the path, by the text of `/proc/self/mountinfo`; null if it is one that lasts. */
 export const findFleetingMount = (mountInfo: string, path: string): string | null => {
   const mounts = mountInfo.split("\n").map((line) => {
@@ -16,14 +18,30 @@ export const findFleetingMount = (mountInfo: string, path: string): string | nul
   const mount = mounts.filter(({ prefix }) => `${path}/`.startsWith(prefix))
     .sort((a, b) => a.prefix.length - b.prefix.length).at(-1)
   if (mount?.root.includes("kubernetes.io~empty-dir") === true) return "an emptyDir"
+  // Container engines give a volume without a name 64 random digits as one.
+  if (/\/volumes\/[\da-f]{64}(\/_data)?$/.test(mount?.root ?? "")) return anonymousVolume
   if (mount?.type === "tmpfs" || mount?.type === "ramfs") return "a file system in memory"
   return mount?.type === "overlay" || mount?.type === "fuse.fuse-overlayfs" ? "a container's overlay" : null
 }
 
 /** Replicas that are all on loopback share one machine, as in a first try or a test. */
-const mustLast = ({ ephemeral, start, voter }: SettingsInput): boolean =>
-  ephemeral !== true && voter !== false && typeof start === "object" && start !== null && "peers" in start &&
+const hasRemotePeers = ({ start }: SettingsInput): boolean =>
+  typeof start === "object" && start !== null && "peers" in start &&
   !start.peers.every((peer) => /^(127\.|localhost:|\[::1\]:)/.test(peer))
+
+/** The warning for a directory on this kind of storage; null if the node needs none. */
+export const describeRisk = (directory: string, kind: string, settings: SettingsInput): string | null => {
+  if (settings.ephemeral === true || settings.voter === false) return null
+  // An image's VOLUME looks persistent, so a single node is warned of it too.
+  if (kind === anonymousVolume) {
+    return `${directory} is on ${kind}, which docker run --rm deletes, and which a new container may not get. ` +
+      "To keep the data, mount a named volume there"
+  }
+  return hasRemotePeers(settings)
+    ? `${directory} is on ${kind}, which does not outlast this replica, so a deployment can end the quorum for ` +
+      "good. Use a persistent volume, or set ephemeral and backup. For a job, set voter: false"
+    : null
+}
 
 /** The directory must exist. Only Linux tells its mounts in this way, so this is undefined on other systems. */
 const inspect = (directory: string): string | null | undefined =>
@@ -43,9 +61,7 @@ export const ownDiskLayer = (): Layer.Layer<never> =>
 
 export const warnOfFleetingDisk = (directory: string, settings: SettingsInput): Effect.Effect<void> =>
   Effect.suspend(() => {
-    const kind = mustLast(settings) ? inspect(directory) : null
-    return kind == null ? Effect.void : Effect.logWarning(
-      `${directory} is on ${kind}, which does not outlast this replica, so a deployment can end the quorum for ` +
-        "good. Use a persistent volume, or set ephemeral and backup. For a job, set voter: false"
-    )
+    const kind = inspect(directory)
+    const risk = kind == null ? null : describeRisk(directory, kind, settings)
+    return risk === null ? Effect.void : Effect.logWarning(risk)
   })

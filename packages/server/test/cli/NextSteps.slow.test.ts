@@ -57,6 +57,7 @@ describe("the way of replicas is named", () => {
     Effect.gen(function*() {
       const { message } = yield* Effect.flip((yield* DistKv).get("k", { timeout: 10 }))
       assert.include(message, "Start it with peers and a secret")
+      assert.include(message, "as a single node with --bootstrap-if-new")
     }).pipe(Effect.provide(
       Layer.provide(DistKvLayer(), [MemoryTransport.layerAlone, MemoryLogStore.layer, MemoryStateStore.layer])
     )))

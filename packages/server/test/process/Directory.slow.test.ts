@@ -242,6 +242,13 @@ describe("a node and its directory", () => {
       assert.include(stderr, "sent true")
     }), 60_000)
 
+  it.live.runIf(process.platform === "linux")("ps shows its name and its arguments", () =>
+    Effect.gen(function*() {
+      const { pid } = (yield* startNode(path.join(yield* temporaryDirectory, "n1"), bootstrap)).ready
+      assert.strictEqual(fs.readFileSync(`/proc/${pid}/comm`, "utf8"), "distkv\n")
+      assert.include(fs.readFileSync(`/proc/${pid}/cmdline`, "utf8"), "--bootstrap")
+    }), 60_000)
+
   it.live("a SIGHUP that comes before it is ready does not end it", () =>
     Effect.gen(function*() {
       const dir = path.join(yield* temporaryDirectory, "n1")

@@ -46,6 +46,14 @@ describe("the steps that replace a damaged node", () => {
     }), testLimitMs)
 })
 
+it.live("redis copy names a CA file without certificates, before it connects", () =>
+  Effect.gen(function*() {
+    const [file, url] = [path.join(yield* temporaryDirectory, "ca.crt"), "rediss://127.0.0.1:1"]
+    fs.writeFileSync(file, "")
+    const { status, stderr } = yield* runInProcess(["redis", "copy", `${url}/0`, `${url}/1`, "--ca-file", file])
+    assert.deepStrictEqual([status, stderr], [1, `distkv: the CA file ${file} is empty\n`])
+  }))
+
 describe("the way of replicas is named", () => {
   it.live("by init", () =>
     Effect.gen(function*() {

@@ -63,6 +63,7 @@ describe("the status of a cluster", () => {
     assert.match(text, /^QUORUM LOST: n3 can reach only 1 of 3 voters, but 2 are needed/)
     assert.include(text, "Unreachable: n1 (127.0.0.1:12001), n2 (127.0.0.1:12002)")
     assert.match(text, /Restart these nodes/)
+    assert.match(text, /If their addresses have changed, .* --peers/)
     assert.match(text, /^n1 +unreachable +yes +NO /m)
     assert.notMatch(text, /^n1 +follower/m)
   })

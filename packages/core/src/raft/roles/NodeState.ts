@@ -28,6 +28,7 @@ import { DiskSpeed } from "../disks/DiskSpeed.ts"
 import type { Permit } from "../leases/Permit.ts"
 import { Backlog } from "../log/Backlog.ts"
 import { Durability, type Durable } from "../log/Durability.ts"
+import { lostByLeader } from "../log/LostByLeader.ts"
 import { type RaftLog, spareBytes } from "../log/RaftLog.ts"
 import type { MembershipLog } from "../membership/MembershipLog.ts"
 import { OwnMembership, type OwnMembershipParts } from "../membership/OwnMembership.ts"
@@ -307,7 +308,7 @@ export class NodeState {
 
   /** Removes the entry at `index` and all later ones, which a leader replaces. */
   truncateFrom(index: LogIndex): void {
-    if (index <= this.commit) throw new Error(`entry ${index} is committed and was to be replaced`)
+    if (index <= this.commit) throw lostByLeader(index)
     this.log.truncateFrom(index)
     this.disk.truncateFrom(index)
     this.ownMembership.truncateFrom(index)

@@ -1,4 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
+import { StorageFailed } from "../../../src/DistKvError.ts"
 import { cluster } from "../Clusters.ts"
 import { configure, put, putRecord } from "../Entries.ts"
 import { electionTimeout, NodeHarness } from "../NodeHarness.ts"
@@ -23,6 +24,17 @@ describe("a follower", () => {
     for (const message of [...old, ...old.toReversed()]) harness.deliver(message)
     assert.strictEqual(harness.node.log.last, index(5))
     assert.strictEqual(harness.node.durable.index, index(5))
+  })
+
+  it("stops with the cause and the remedy if a leader would replace a committed entry", () => {
+    const harness = new NodeHarness({ log: [1, 1], term: 1 })
+    harness.deliver(append({ from: 2, term: 1, previous: [1, 2], committed: 2 }))
+    assert.throws(
+      () => harness.deliver(append({ from: 3, term: 2, previous: [1, 1], entries: [put(2, 2)] })),
+      StorageFailed,
+      /lacks the committed entry 2.*This node alone may have the newer writes.*recover --force-new-cluster/
+    )
+    assert.strictEqual(harness.node.log.termAt(index(2)), term(1))
   })
 
   it("acknowledges only what the leader has sent or is known to hold (R05)", () => {

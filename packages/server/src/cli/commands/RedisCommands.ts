@@ -1,7 +1,8 @@
 /** `redis copy`: moves Redis' keys into distkv, or out again. */
+import { certificatesIn } from "@distkv/client/internal"
 import { describeThrown, SettingText } from "@distkv/core/internal"
 import type { CopyProgress } from "@distkv/redis/internal"
-import { Effect } from "effect"
+import { Effect, Result } from "effect"
 import { Argument, Command } from "effect/cli"
 import { readFileSync } from "node:fs"
 import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
@@ -17,6 +18,15 @@ const parseUrl = (name: string, text: string): Effect.Effect<URL, CommandFailed>
     ? Effect.succeed(url)
     : Effect.fail(misused(`${name} must be a URL such as redis://127.0.0.1:6379 or rediss://:PASSWORD@HOST:6379/0`))
 }
+
+/** Node takes a file without certificates, and then reports the server's certificate as untrusted. */
+const readAuthorities = (file: string): Effect.Effect<Buffer, CommandFailed> =>
+  Result.try({ try: () => readFileSync(file), catch: (cause) => `cannot be read: ${describeThrown(cause)}` }).pipe(
+    Result.flatMap(certificatesIn),
+    Result.map((certificates) => Buffer.from(certificates.join(""))),
+    Result.mapError((flaw) => failed(`the CA file ${file} ${flaw}`)),
+    Effect.fromResult
+  )
 
 const describeProgress = ({ done, step, total }: CopyProgress): string => `${step}: ${done} of ${total} keys`
 
@@ -46,15 +56,14 @@ const copyCommand = Command.make("copy", {
 }, ({ caFile, from, skipUnsupported, to }) =>
   Effect.gen(function*() {
     const [source, target] = [yield* parseUrl("the source", from), yield* parseUrl("the target", to)]
+    const usesTls = source.protocol === "rediss:" || target.protocol === "rediss:"
+    const ca = caFile === undefined || !usesTls ? undefined : yield* readAuthorities(caFile)
     const { copyKeys } = yield* Effect.promise(() => import("@distkv/redis/internal"))
     const skipped: Array<string> = []
     const onSkipped = skipUnsupported ? (what: string): void => void skipped.push(what) : undefined
     const copied = yield* showingProgress((onProgress) =>
       Effect.tryPromise({
-        try: () => {
-          const ca = caFile === undefined ? undefined : readFileSync(caFile)
-          return copyKeys(source, target, { ca, onProgress, onSkipped })
-        },
+        try: () => copyKeys(source, target, { ca, onProgress, onSkipped }),
         catch: (cause) => failed(describeThrown(cause))
       })
     )

@@ -64,6 +64,9 @@ const alarm = (cluster: ClusterJson): ReadonlyArray<string> => {
     ),
     `Unreachable: ${missing.map(({ address, id }) => `${id} (${address})`).join(", ")}`,
     "Restart these nodes, or repair the network between them and this node. No acknowledged write is lost.",
+    ...cluster.replica === undefined
+      ? ["If their addresses have changed, restart all nodes with one secret, and with --peers for the new addresses."]
+      : [],
     "Only if most voters are permanently lost: stop all nodes, and run distkv recover --force-new-cluster on the " +
     "most up-to-date one.",
     ""

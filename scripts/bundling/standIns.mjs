@@ -44,7 +44,8 @@ const modules = { "node:timers": realTime, "node:timers/promises": join(bundled,
 /** The source reads these from the installed ssh2, which is not the one that runs. */
 const encryption = `import { bindingAvailable } from "ssh2/lib/protocol/crypto.js"
 export { mlkem768x25519Supported as hasPostQuantumExchange } from "ssh2/lib/protocol/constants.js"
-export const encryption = bindingAvailable ? "native" : "JavaScript"`
+export const encryption = bindingAvailable ? "native" : "JavaScript"
+export const ssh2Version = "${ssh2Version}"`
 
 /** Effect's monotonic clock. `realGlobals` does not match an optional chain. */
 const optionalHrtime = "globalThis.process?.hrtime"

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
-import type { Duplex } from "node:stream"
+import { type Duplex, PassThrough } from "node:stream"
 import ssh2 from "ssh2"
 import { encryption } from "../src/wire/Encryption.ts"
 import { acceptLargePackets, useFastCipher } from "../src/wire/PacketCipher.ts"
@@ -110,6 +110,16 @@ describe("the packet cipher", () => {
         assert.strictEqual(Buffer.concat(received).equals(sent), accepts && isFast)
       })
   )
+
+  it("replaces only the pinned version's ciphers, even if another has the same fields", () => {
+    const [name, key, nonce] = ["aes-128-gcm", randomBytes(16), randomBytes(12)]
+    const sender = { outSeqno: 0, _onWrite: () => undefined, _encSSLName: name, _encKey: key, _encIV: nonce }
+    const receiver = { inSeqno: 0, _onPayload: null, _decipherSSLName: name, _decipherKey: key, _decipherIV: nonce }
+    const connection = { _sock: new PassThrough(), _protocol: { _cipher: sender, _decipher: receiver } }
+    assert.deepStrictEqual([useFastCipher(connection, "2.0.1"), acceptLargePackets(connection)], [false, false])
+    assert.strictEqual(connection._protocol._cipher, sender)
+    assert.isTrue(useFastCipher(connection))
+  })
 
   it("does not touch connections with unknown internals", () => {
     assert.isFalse(useFastCipher({}))

@@ -18,3 +18,6 @@ export const encryption: "native" | "JavaScript" = exportsTrue("crypto.js", "bin
 
 /** True if Node has ML-KEM, as it does from version 24.7 on. */
 export const hasPostQuantumExchange: boolean = exportsTrue("constants.js", "mlkem768x25519Supported")
+
+/** The version of the ssh2 that runs. An override of a package manager can change it. */
+export const ssh2Version: string = load("ssh2/package.json").version

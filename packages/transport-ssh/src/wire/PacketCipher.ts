@@ -5,15 +5,22 @@
  * that a small packet costs), requests a few random bytes for the padding, and writes three pieces. This class creates
  * the key object once, fetches random bytes for many packets, and writes each packet at once.
  *
- * None of this is part of ssh2's public interface. If ssh2's internals differ from the pinned version, or its native
+ * None of this is part of ssh2's public interface. If another version than the pinned one is installed, or its native
  * addon is in use, nothing is replaced.
  */
 import { type CipherGCM, createCipheriv, createSecretKey, randomFillSync } from "node:crypto"
 import { Writable } from "node:stream"
+import { ssh2Version } from "./Encryption.ts"
 import { blockBytes, type GcmAlgorithm, lengthBytes, prepareCiphers, tagBytes } from "./Gcm.ts"
 import { PacketDecipher, type Receiver } from "./PacketDecipher.ts"
 import { largePacketBytes } from "./SshWire.ts"
 import { putU32 } from "./U32.ts"
+
+/**
+ * The version whose code was compared with this. Another one could keep the names of its fields, and yet encrypt a
+ * packet without advancing `_encIV`. That nonce would then be used twice, which breaks AES-GCM.
+ */
+const pinnedVersion = "2.0.0"
 
 const minPadding = 4
 /** The largest packet that every implementation takes (RFC 4253, section 6.1). */
@@ -136,7 +143,8 @@ const packetLimits = new WeakMap<object, { bytes: number }>()
  * Replaces the ciphers of an ssh2 client, or of the server's side of a connection. Call it after each key exchange.
  * True if both directions were replaced.
  */
-export const useFastCipher = (connection: object): boolean => {
+export const useFastCipher = (connection: object, version: string = ssh2Version): boolean => {
+  if (version !== pinnedVersion) return false
   if (!("_protocol" in connection) || !("_sock" in connection) || !(connection._sock instanceof Writable)) return false
   const protocol = connection._protocol
   if (typeof protocol !== "object" || protocol === null) return false

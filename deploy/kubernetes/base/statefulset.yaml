@@ -7,7 +7,8 @@ metadata:
 spec:
   replicas: 3
   serviceName: distkv-peers
-  # No replica is ready without a quorum, so none may wait for another. Updates still replace one pod at a time.
+  # No replica is ready without a quorum, so none may wait for another.
+  # An update may then delete a pod while another one is down, so begin it only while all are ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels:

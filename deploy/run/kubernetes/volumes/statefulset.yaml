@@ -6,7 +6,8 @@ spec:
   # The first start needs three. After that, any number will do.
   replicas: 3
   serviceName: shop-peers
-  # A replica may need the others to become ready, so none may wait for another. Updates still replace one at a time.
+  # A replica may need the others to become ready, so none may wait for another.
+  # An update may then delete a pod while another one is down, so begin it only while all are ready.
   podManagementPolicy: Parallel
   selector:
     matchLabels:

@@ -220,7 +220,7 @@ it.each([undefined, 60_000])("so does one that has waited for an election (ttl: 
   const cluster = slowCheckpoints(startStore(3, () => bound), 6000)
   const [leader, followers] = [cluster.leader()!, followersOf(cluster)]
   for (const id of followers) cluster.call(id, set(id, "opens the node's session"))
-  for (let batch = 0; batch < 12; batch++) cluster.fork(followers[0]!, setBatch(batch))
+  for (let batch = 0; batch < 12; batch++) cluster.fork(followers[0], setBatch(batch))
   cluster.run(500)
   cluster.crash(leader)
   const calls = followers.map((id) => cluster.fork(id, Effect.flatMap(DistKv, (kv) => kv.set(id, "v", { ttl }))))

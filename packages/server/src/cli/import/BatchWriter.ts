@@ -160,7 +160,7 @@ export class BatchWriter {
   #retry<A>(step: Effect.Effect<A, StoreError>): Effect.Effect<A, StoreError> {
     let unknown: StoreError | undefined
     const isPassing = (error: StoreError): boolean =>
-      error._tag === "Unreachable" ? this.#hasReachedNode : isTransient(error as ServiceError)
+      error._tag === "Unreachable" ? this.#hasReachedNode : isTransient(error)
     return retryStep(step, {
       isRepeated: (error) => {
         if (error._tag !== "Unreachable") this.#hasReachedNode = true

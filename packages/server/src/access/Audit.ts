@@ -1,6 +1,6 @@
 /**
  * Logs who has deleted a range, compacted, taken a backup, or changed tokens or members. Each protocol calls this for
- * its callers. A line has a bounded length, and neither values nor secrets.
+ * its callers. A line has a bounded length, and no keys, values or secrets.
  */
 import type { Txn, TxnRange, TxnResponse, TxnResult } from "@distkv/core"
 import type { Done, Run } from "@distkv/core/internal"
@@ -15,7 +15,7 @@ export interface Action {
   readonly verb: string
 }
 
-/** The most characters of a key or name in a line. */
+/** The most characters of a name or address in a line. */
 const maxQuoted = 128
 
 /** Programs may delete ranges all the time. Beyond this rate, a caller's lines have the level debug. */
@@ -80,26 +80,25 @@ export const auditBackup = <E>(
     ? pieces
     : Stream.onFirst(pieces, () => logAction(caller, { subject: "a backup", verb: "started" }, true))
 
-const describeRange = ({ from, prefix, to }: TxnRange): string => {
-  if (prefix !== undefined) return `with the prefix ${quote(prefix)}`
-  const bounds = [...from ? [`from ${quote(from)}`] : [], ...to === undefined ? [] : [`to ${quote(to)}`]]
-  return bounds.length === 0 ? "of the whole store" : bounds.join(" ")
+/** The bounds are left out: keys can be secrets, such as the ids of sessions, and lines also reach traces. */
+const describeRanges = (ranges: ReadonlyArray<TxnRange>): string => {
+  if (ranges.some(({ from, prefix, to }) => !from && !prefix && to === undefined)) return "the whole store"
+  return ranges.length === 1 ? "a range" : `${ranges.length} ranges`
 }
 
-/** One line names the first of a call's ranges. `deleted` is null if the outcome is unknown. */
+/** `done` is null if the outcome is unknown. */
 const logRanges = (
   caller: Caller,
   ranges: ReadonlyArray<TxnRange>,
   done: { readonly deleted: number; readonly revision: number } | null
 ): Effect.Effect<void> => {
   if (ranges.length === 0 || done?.deleted === 0) return Effect.void
-  const others = ranges.length === 1 ? "" : ` and in ${ranges.length - 1} more of the txn's ranges`
   const [keys, verb] = done === null
     ? ["keys", "may have been deleted"]
     : done.deleted === 1
     ? ["1 key", `was deleted at revision ${done.revision}`]
     : [`${done.deleted} keys`, `were deleted at revision ${done.revision}`]
-  const line = `${keys} ${describeRange(ranges[0]!)}${others} ${verb} by ${describeCaller(caller)}`
+  const line = `${keys} of ${describeRanges(ranges)} ${verb} by ${describeCaller(caller)}`
   let rate = rates.get(caller)
   if (rate === undefined) rates.set(caller, rate = { limit: new RateLimit(rangeLinesPerSecond), isExceeded: false })
   const wasExceeded = rate.isExceeded

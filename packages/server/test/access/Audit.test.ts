@@ -43,8 +43,8 @@ const rangeTxn = {
 
 const listExpected = (by: string): ReadonlyArray<string> =>
   [
-    `2 keys with the prefix "a/" were deleted at R`,
-    `2 keys from "b" to "c" and in 1 more of the txn's ranges were deleted at R`,
+    "2 keys of a range were deleted at R",
+    "2 keys of 2 ranges were deleted at R",
     "1 key of the whole store was deleted at R",
     "the history up to R was compacted",
     "a backup was started",
@@ -106,14 +106,14 @@ it.live("through the etcd API, in every way in which it deletes a range", () =>
       yield* fill
       yield* ask(etcd, del("d/1"))
       yield* ask(etcd, operation)
-      assert.deepStrictEqual(take(), [`2 keys from "a" to "b" were deleted at R by "loopback" (loopback)`])
+      assert.deepStrictEqual(take(), [`2 keys of a range were deleted at R by "loopback" (loopback)`])
     }
     yield* ask(etcd, { compact: { revision: (yield* fill).revision } })
     assert.deepStrictEqual(take(), [`the history up to R was compacted by "loopback" (loopback)`])
   })))
 
-// fails-with: log-omits-unknown-outcomes, log-repeats-whole-keys
-it.live("an unknown outcome is logged too, in bounded lines at a bounded rate", () => {
+// fails-with: log-omits-unknown-outcomes, log-names-keys
+it.live("an unknown outcome is logged too, without its keys and at a bounded rate", () => {
   const unknown = Effect.fail(new OutcomeUnknown({ message: "the leader has gone" }))
   const service = Effect.map(DistKv, (kv) => DistKv.of({ ...kv, deleteRange: () => unknown }))
   return withLog(
@@ -122,7 +122,7 @@ it.live("an unknown outcome is logged too, in bounded lines at a bounded rate", 
       const clock = vi.spyOn(performance, "now").mockReturnValue(performance.now())
       yield* Effect.addFinalizer(() => Effect.sync(() => clock.mockRestore()))
       for (let i = 0; i < 13; i++) yield* send(url, null, `DELETE /v1/kv?prefix=%0A${"k".repeat(1000)}`)
-      const line = `keys with the prefix "\\n${"k".repeat(127)}"… may have been deleted by "loopback" (loopback)`
+      const line = `keys of a range may have been deleted by "loopback" (loopback)`
       assert.deepStrictEqual(take(), [
         ...Array.from({ length: 10 }, () => line),
         `${line}; its next ones may be logged at the level debug`

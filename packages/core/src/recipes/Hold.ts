@@ -91,18 +91,19 @@ export const hold = Effect.fnUntraced(function*(
   const ended = yield* Deferred.make<End>()
   const overdue = (limit: () => number) => Effect.andThen(sleepUntil(limit), Effect.fail<End>("overdue"))
   const enter = () => enterWithGrant(queues, claim, ttl, deadline, scope)
-  const entered = yield* claim.prefix.startsWith(locksPrefix) ? queues.shedding.admit(timeout, enter) : enter()
+  const skips = yield* findTimeSkips
+  // Where a test advances the time, waits must be exact, so none is held back.
+  const mayWait = skips === null
+  const entered = yield* claim.prefix.startsWith(locksPrefix) ? queues.shedding.admit(timeout, mayWait, enter) : enter()
   const lease = entered?.lease ?? (yield* Scope.provide(grantLease(kv, ttl, deadline), scope))
   const loss = Effect.flatMap(Deferred.await(ended), (end) => toLockLost(claim, lease, end))
-  const skips = yield* findTimeSkips
   if (skips !== null) {
     yield* Scope.provide(keepThroughSkips(skips, { id: lease.id, onSkip: (ms) => lease.renewedAt += ms }), scope)
   }
   // Finalizers run in reverse order, so the holder stops before the revocation begins.
   yield* Scope.addFinalizer(scope, Deferred.succeed(ended, "released"))
   const enteredAt = yield* now
-  // Where a test advances the time, waits must be exact, so none is held back.
-  if (skips === null) queues.localWaiters.noteEntry(claim.prefix, enteredAt - startedAt)
+  if (mayWait) queues.localWaiters.noteEntry(claim.prefix, enteredAt - startedAt)
   // A `TestClock` may stand still, and a loss must be noticed all the same.
   const unwatched = skips?.readTestTime === undefined ? unwatchedMs.holder : 0
   const monitor = yield* makeMonitor(Math.min(enteredAt + unwatched, nextRenewal(lease, timing)), ended, scope)

@@ -7,6 +7,7 @@ import { Overloaded, type ServiceError } from "../../DistKvError.ts"
 import { monotonicMs } from "../../domain/Milliseconds.ts"
 import { Backlog, shedRetryMs } from "../../domain/overload/Backlog.ts"
 import { delayRefusals } from "../../domain/overload/PacedRefusals.ts"
+import { awaitDecision, type Entrant, EntryWindow } from "./EntryWindow.ts"
 
 /** It is below that of clients and nodes, so that the excess ends here. */
 const waitShare = 1 / 10
@@ -29,6 +30,7 @@ export class LockShedding {
   #entering = 0
   #busySince = Infinity
   readonly #backlog = new Backlog(waitShare, () => this.#now)
+  readonly #window = new EntryWindow(this.#backlog)
   readonly #endRefusal = Effect.sync(() => this.#refusing--)
 
   /** Runs `request` unless `admit` would refuse it. Its scope and its claim would double the cost of that refusal. */
@@ -39,23 +41,29 @@ export class LockShedding {
     )
   }
 
-  /** Lets a contender enter its queue. Its wait for the lock is no part of that. */
-  admit<A, E>(timeoutMs: number, enter: () => Effect.Effect<A, E>): Effect.Effect<A, E | Overloaded> {
-    return Effect.clockWith((clock) =>
-      Effect.acquireUseRelease(
-        Effect.sync(() => {
-          const number = this.#backlog.enter(this.#now = monotonicMs(clock), this.#timeoutMs = timeoutMs)
+  /** Lets a contender enter its queue, if it `mayWait` only when there is room. Its wait for the lock comes later. */
+  admit<A, E>(timeoutMs: number, mayWait: boolean, enter: () => Effect.Effect<A, E>): Effect.Effect<A, E | Overloaded> {
+    return Effect.clockWith((clock) => {
+      const entrant: Entrant = { since: monotonicMs(clock), timeoutMs, state: "waiting", resume: null }
+      const proceed = (): Effect.Effect<A, E | Overloaded> => {
+        if (!mayWait || entrant.state === "admitted") return enter()
+        return entrant.state === "refused" ? tooMany : Effect.flatMap(awaitDecision(entrant), proceed)
+      }
+      return Effect.acquireUseRelease(
+        Effect.suspend(() => {
+          const number = this.#backlog.enter(this.#now = entrant.since, this.#timeoutMs = timeoutMs)
           if (number > 0 && this.#entering++ === 0) this.#busySince = this.#now
-          return number
+          return number > 0 && mayWait ? Effect.as(this.#window.join(entrant), number) : Effect.succeed(number)
         }),
-        (number): Effect.Effect<A, E | Overloaded> => number > 0 ? enter() : this.#refuse(timeoutMs),
+        (number) => number > 0 ? proceed() : this.#refuse(timeoutMs),
         (number, exit) => {
           this.#now = monotonicMs(clock)
+          this.#window.leave(entrant)
           if (number > 0) this.#leave(number, Exit.isSuccess(exit))
           return Effect.void
         }
       )
-    )
+    })
   }
 
   /** An attempt to enter has failed. */

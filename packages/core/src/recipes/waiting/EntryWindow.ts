@@ -1,0 +1,120 @@
+/**
+ * Limits how many contenders of one store handle are entering their queues while the process is short of CPU time.
+ * Until shedding begins, a flood would otherwise start seconds of work, and the renewals of held locks wait behind it.
+ *
+ * Invariants:
+ *
+ * - Contenders wait here only if the process's timers are late. A slow disk or link alone holds none back.
+ * - They enter in the order of their calls.
+ * - One turn of the event loop admits or refuses only a portion of those that wait.
+ */
+import { Effect } from "effect"
+import type { Backlog } from "../../domain/overload/Backlog.ts"
+import { now } from "../Store.ts"
+
+const minWindow = 32
+/** The window is the number of contenders that have entered within this time, or within the usual wait. */
+const horizonMs = 750
+const sweepMs = 10
+/** A sweep that is this late shows a shortage of CPU time, which counts for `busyMs`. */
+const lateMs = 50
+const busyMs = 1000
+const minPortion = 64
+/** A contender is refused once it has waited for this share of its timeout. */
+const maxWaitShare = { usual: 3 / 4, shedding: 1 / 4 }
+
+/** A contender that is entering its queue, or wants to. */
+export interface Entrant {
+  readonly since: number
+  readonly timeoutMs: number
+  state: "waiting" | "admitted" | "refused"
+  resume: ((effect: Effect.Effect<void>) => void) | null
+}
+
+/** Ends when the contender is admitted or refused. It continues within that sweep, so no new one overtakes it. */
+export const awaitDecision = (entrant: Entrant): Effect.Effect<void> =>
+  Effect.callback((resume) => {
+    if (entrant.state === "waiting") entrant.resume = resume
+    else resume(Effect.void)
+  })
+
+export class EntryWindow {
+  readonly #backlog: Backlog
+  readonly #waiting = new Set<Waiter>()
+  /** The value of `#ended` at each recent sweep. */
+  readonly #marks: Array<{ readonly at: number; readonly ended: number }> = []
+  #underWay = 0
+  #ended = 0
+  #size = minWindow
+  #busyUntil = -Infinity
+  #isSweeping = false
+
+  constructor(backlog: Backlog) {
+    this.#backlog = backlog
+  }
+
+  /** Admits the contender or queues it. Run the result uninterruptibly, and call `leave` in any case. */
+  join(entrant: Entrant): Effect.Effect<unknown> {
+    if (this.#waiting.size === 0 && this.#hasRoom(entrant.since)) this.#decide(entrant, "admitted")
+    else this.#waiting.add(entrant)
+    if (this.#isSweeping || !this.#needsSweeps) return Effect.void
+    this.#isSweeping = true
+    return Effect.forkDetach(this.#sweepAfter(entrant.since))
+  }
+
+  leave(entrant: Entrant): void {
+    if (entrant.state === "waiting") this.#waiting.delete(entrant)
+    else if (entrant.state === "admitted") {
+      this.#underWay--
+      this.#ended++
+    }
+  }
+
+  get #needsSweeps(): boolean {
+    return this.#waiting.size > 0 || this.#underWay >= minWindow
+  }
+
+  #hasRoom(at: number): boolean {
+    return this.#underWay < this.#size || at >= this.#busyUntil
+  }
+
+  #decide(entrant: Entrant, state: "admitted" | "refused"): void {
+    if (state === "admitted") this.#underWay++
+    entrant.state = state
+    if (this.#waiting.delete(entrant)) entrant.resume?.(Effect.void)
+  }
+
+  #sweepAfter(previous: number): Effect.Effect<void> {
+    return Effect.flatMap(Effect.delay(now, sweepMs), (at) => {
+      if (at - previous > sweepMs + lateMs) this.#busyUntil = at + busyMs
+      this.#resize(at)
+      this.#sweep(at)
+      this.#isSweeping = this.#needsSweeps
+      return this.#isSweeping ? this.#sweepAfter(at) : Effect.void
+    })
+  }
+
+  #resize(at: number): void {
+    const { usualWaitMs } = this.#backlog
+    const ms = Number.isFinite(usualWaitMs) ? Math.max(horizonMs, usualWaitMs) : horizonMs
+    this.#marks.push({ at, ended: this.#ended })
+    while (this.#marks[0]!.at < at - ms) this.#marks.shift()
+    this.#size = Math.max(minWindow, this.#ended - this.#marks[0]!.ended)
+  }
+
+  #sweep(at: number): void {
+    let admissions = Math.max(minPortion, this.#size / 2)
+    let refusals = admissions
+    for (const entrant of this.#waiting) {
+      const { since, timeoutMs } = entrant
+      const share = this.#backlog.isShedding(at, timeoutMs) ? maxWaitShare.shedding : maxWaitShare.usual
+      if (at - since <= share * timeoutMs) {
+        if (!this.#hasRoom(at)) admissions = 0
+        if (admissions-- > 0) this.#decide(entrant, "admitted")
+      } else if (refusals-- > 0) {
+        this.#backlog.noteMissedTurn(at, timeoutMs)
+        this.#decide(entrant, "refused")
+      }
+    }
+  }
+}

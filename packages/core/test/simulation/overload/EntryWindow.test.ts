@@ -1,0 +1,95 @@
+/** Contenders that enter their queues in a process with little CPU time. Each entry stands for a txn and its answer. */
+import { SimCluster } from "@distkv/simulator"
+import { assert, it } from "@effect/vitest"
+import { Effect, type Fiber } from "effect"
+import { now } from "../../../src/recipes/Store.ts"
+import { LockShedding } from "../../../src/recipes/waiting/LockShedding.ts"
+
+const timeoutMs = 5000
+
+/** An answer takes `answerMs`, and then `workMs` of the process's time. */
+const startProcess = (costs: { readonly workMs: number; answerMs: number }) => {
+  const { world } = SimCluster.make({ nodes: 1, seed: 1 })
+  const host = world.host("service")
+  const shedding = new LockShedding()
+  const seen = { entered: [] as Array<number>, refused: 0, underWay: 0, mostUnderWay: 0, longestWaitMs: 0 }
+  const calls: Array<Fiber.Fiber<unknown>> = []
+  const contend = Effect.fnUntraced(function*(n: number) {
+    const since = yield* now
+    const enter = Effect.gen(function*() {
+      seen.entered.push(n)
+      seen.longestWaitMs = Math.max(seen.longestWaitMs, (yield* now) - since)
+      seen.mostUnderWay = Math.max(seen.mostUnderWay, ++seen.underWay)
+      yield* Effect.sleep(costs.answerMs)
+      host.work(costs.workMs)
+      seen.underWay--
+    })
+    yield* Effect.catch(shedding.admit(timeoutMs, true, () => enter), () => Effect.sync(() => seen.refused++))
+  })
+  const start = (count: number): void => {
+    for (let i = 0; i < count; i++) calls.push(host.fork(contend(calls.length)))
+  }
+  /** Starts so many contenders every 20 ms, or as soon after that as the process has time. */
+  const offer = (count: number, ms: number): void => {
+    for (let at = 0; at < ms; at += 20) host.after(at, () => start(count))
+    world.run(ms)
+  }
+  /** Keeps the process busy with other work, in turns of 100 ms. */
+  const occupy = () => host.fork(Effect.forever(Effect.delay(Effect.sync(() => host.work(100)), 1)))
+  offer(1, 1000)
+  world.run(2000)
+  return { calls, occupy, offer, seen, start, world }
+}
+
+// fails-with: flood-of-locks-enters-at-once, new-lock-passes-the-window
+it("a flood starts only about a second of work, in the order of its calls, and keeps the process at work", () => {
+  const { calls, offer, seen, world } = startProcess({ workMs: 5, answerMs: 10 })
+  offer(40, 10_000)
+  world.run(timeoutMs)
+  assert.isBelow(5 * seen.mostUnderWay, 1500)
+  assert.isAbove(5 * seen.entered.length, 0.8 * 10_000)
+  assert.deepStrictEqual(seen.entered, seen.entered.toSorted((a, b) => a - b))
+  assert.strictEqual(seen.entered.length + seen.refused, calls.length)
+})
+
+// fails-with: slow-disk-closes-the-entry-window
+it("no contender waits behind a disk that has become slow", () => {
+  const costs = { workMs: 0, answerMs: 10 }
+  const { offer, seen } = startProcess(costs)
+  costs.answerMs = 1500
+  offer(10, 10_000)
+  assert.deepStrictEqual([seen.longestWaitMs, seen.refused], [0, 0])
+})
+
+// fails-with: entry-window-never-grows
+it("a process that is busy with other work still takes all its locks", () => {
+  const { calls, occupy, offer, seen, world } = startProcess({ workMs: 0, answerMs: 150 })
+  occupy()
+  offer(20, 10_000)
+  world.run(1000)
+  assert.strictEqual(seen.entered.length, calls.length)
+})
+
+// fails-with: entry-window-refuses-all-at-once, interrupted-lock-keeps-its-room
+it("without answers, waiting contenders are refused in portions and in time, and interrupted ones leave", () => {
+  const costs = { workMs: 0, answerMs: 10 }
+  const { calls, occupy, seen, start, world } = startProcess(costs)
+  costs.answerMs = 60_000
+  occupy()
+  start(32)
+  world.run(500)
+  start(500)
+  for (let at = 0; at < timeoutMs; at += 10) {
+    const before = seen.refused
+    world.run(10)
+    assert.isAtMost(seen.refused - before, 64)
+  }
+  assert.strictEqual(seen.refused, 500)
+  world.run(2000)
+  start(100)
+  for (const call of calls) call.interruptUnsafe()
+  world.run(500)
+  seen.entered.length = 0
+  start(32)
+  assert.lengthOf(seen.entered, 32)
+})

@@ -14,5 +14,6 @@ kv.cron("report", "*/5 * * * * *", ({ scheduledAt }) => console.log("report", sc
 
 express()
   .post("/mails", express.json(), async (req, res) => res.json(await mails.add(req.body)))
-  .post("/invoices", (_, res) => kv.withLock("invoices", async ({ token }) => res.json({ token }))) // one at a time
+  .post("/invoices", async (_, res) => res.json(await kv.withLock("invoices", async ({ token }) => ({ token }))))
+  .post("/visits", async (_, res) => res.json((await kv.increment("visits")).value))
   .listen(Number(process.env["PORT"] ?? 3000), "127.0.0.1")

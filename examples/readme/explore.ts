@@ -1,7 +1,9 @@
-import { explore } from "distkv/promises/testing" // for Effect: "distkv/testing"
+import { type App, explore, program } from "distkv/promises/testing"
+
+const visit = async (app: App) => (await app.fetch("/visits", { method: "POST" })).json()
 
 await explore(() => ({
-  service: (kv) => async () => (await kv.increment("visits")).value,
-  actions: { visit: (count) => count().catch(count) }, // the bug: it retries any error
+  service: program("./app.ts"),
+  actions: { visit: (app) => visit(app).catch(() => visit(app)) }, // the bug: it retries any error
   model: { initial: 0, visit: (sum) => [sum + 1, sum + 1] } // next state, and answer
 }), { seed: 1 })

@@ -137,7 +137,9 @@ it.live("the server stores what one command sets, and the next one gets", () =>
 it.live("the exploration fails with the story that the README quotes", () =>
   Effect.gen(function*() {
     const printing = exploration.replace("{ seed: 1 })", "{ seed: 1, reportDir: false }).catch(console.log)")
-    const { ended, output } = yield* start(yield* makeProject(printing))
+    const folder = yield* makeProject(app)
+    fs.writeFileSync(path.join(folder, "explore.ts"), printing)
+    const { ended, output } = yield* start(folder, {}, ["explore.ts"])
     yield* ended
     // The times and the node may change with the store's scheduling.
     const listEvents = (text: string): Array<string> => text.match(/(?<= s {2}n\d {2}).*/g) ?? []

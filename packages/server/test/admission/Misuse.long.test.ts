@@ -25,7 +25,7 @@ const size: Size = isFull ? { connections: 32, pipelined: 40 } : { connections: 
 /** The long form's streams take nearly a token's whole quota. */
 const watchesOfStream = 2700
 const limitMiB = 32
-/** The bound of `docs/reference/resources.md`. The usual floods do not fill the heap, so they get less. */
+/** The bound of `docs/operations/tuning.md`. The usual floods do not fill the heap, so they get less. */
 const boundBytes = ((isFull ? 640 : 512) + 2 * limitMiB + 4 * limitMiB) * MiB
 const flags = [
   ["--http-body-memory", `${limitMiB}MiB`, "--http-reply-memory", `${limitMiB}MiB`],

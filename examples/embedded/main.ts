@@ -1,5 +1,5 @@
 import * as NodeRuntime from "@effect/platform-node/NodeRuntime"
-import { awaitReady, DistKv, DistKvLayer } from "distkv"
+import { awaitReady, Counter, DistKvLayer } from "distkv"
 import { LmdbStorage } from "distkv/lmdb"
 import { SshTransport } from "distkv/ssh"
 import { Console, Effect, Layer } from "effect"
@@ -8,14 +8,7 @@ import { Console, Effect, Layer } from "effect"
 export const Store = DistKvLayer.config.pipe(Layer.provide([SshTransport.config, LmdbStorage.config]))
 
 /** Increments a counter that all nodes share, atomically. */
-export const visit = Effect.gen(function*() {
-  const kv = yield* DistKv
-  const { result } = yield* kv.modify("visits", (entry) => {
-    const count = entry === null ? 1 : Number(new TextDecoder().decode(entry.value)) + 1
-    return [count, { value: String(count) }]
-  })
-  return result
-})
+export const visit = Effect.map(Counter.increment("visits"), ({ value }) => value)
 
 if (import.meta.main) {
   const program = awaitReady().pipe(Effect.andThen(visit), Effect.flatMap((count) => Console.log(`visit ${count}`)))

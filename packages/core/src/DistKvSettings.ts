@@ -180,7 +180,7 @@ export const platformSettings = {
     text: SettingText.toggle,
     flag: "The data directory does not outlast this replica, so it gives up its vote whenever it closes"
   }),
-  /** False for a job or an autoscaled worker: it never votes, and never founds or restores a cluster. Default: true. */
+  /** False for a job or autoscaled worker: it never votes, and never creates or restores a cluster. Default: true. */
   voter: Setting.define({
     value: Schema.Boolean,
     default: true,
@@ -263,7 +263,7 @@ export const startSettings = {
   })
 }
 
-/** Starts identical replicas, which found a cluster or join theirs, and keep it whole. */
+/** Starts identical replicas, which bootstrap or join a cluster, and keep it whole. */
 export interface PeersStart {
   /** The `host:port` of the replicas. A name stands for all its addresses. This replica may be among them. */
   readonly peers: ReadonlyArray<string>
@@ -271,7 +271,7 @@ export interface PeersStart {
   readonly expect?: number | undefined
 }
 
-/** Joins a cluster. If the transport has a secret, this is the same as `peers`, but never founds a cluster. */
+/** Joins a cluster. If the transport has a secret, this is the same as `peers`, but never bootstraps. */
 export interface JoinStart {
   readonly join: ReadonlyArray<string>
   /** Needs a secret. Default: the number of voters that the cluster keeps, if it keeps one. */

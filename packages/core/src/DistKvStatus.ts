@@ -77,9 +77,9 @@ export interface UpgradeStatus {
   readonly finishesAt: number | null
 }
 
-/** Redis' protocol on one node. */
+/** The Redis protocol on one node. */
 export interface RedisStatus {
-  /** The URL for Redis' clients on this node's machine. */
+  /** The URL for Redis clients on this node's machine. */
   readonly url: string
   /** The node that executes the commands; null before the first client, and while this node reaches none. */
   readonly owner: string | null
@@ -100,7 +100,7 @@ export interface RedisStatus {
   readonly counters?: RedisCounters
 }
 
-/** A problem of Redis' keys or clients. It names no single key, and no argument of a command. */
+/** A problem of Redis keys or clients. It names no single key, and no argument of a command. */
 export interface RedisFinding {
   /** Such as `memoryFull`. It is also the label of the metric `distkv_redis_finding`. */
   readonly kind: string
@@ -136,7 +136,7 @@ export interface BackupStatus {
 
 /** What a replica waits for, and what its cluster has changed by itself. */
 export interface ReplicaStatus {
-  /** The number of voters that the cluster keeps, or is to be founded with; null if there is none. */
+  /** The number of voters that the cluster keeps, or is to be bootstrapped with; null if there is none. */
   readonly expect: number | null
   /** What the replica or its cluster lacks, and the remedy; null if it lacks nothing. */
   readonly waiting: string | null

@@ -1,4 +1,4 @@
-/** `distkv/register`: starts a node that serves Redis' protocol, with its settings from `DISTKV_*` and `.env`. */
+/** `distkv/register`: starts a node that serves the Redis protocol, with its settings from `DISTKV_*` and `.env`. */
 import { register } from "@distkv/promises/register"
 
 await register(import.meta.url)

@@ -87,7 +87,7 @@ export interface ProducerCalls<In> extends ManagementCalls {
   readonly name: string
   /** Succeeds when a majority of the voters has the job. */
   readonly add: (data: In, options?: JobOptions) => Effect.Effect<AddedJob, ServiceError>
-  /** No replica starts a job until `resume`. Running jobs go on, and new ones can be added. */
+  /** No replica starts a job until `resume`. Running jobs continue, and new ones can be added. */
   readonly pause: Effect.Effect<void, ServiceError>
   /** Ends a pause. */
   readonly resume: Effect.Effect<void, ServiceError>

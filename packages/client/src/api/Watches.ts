@@ -37,7 +37,7 @@ const watch = HttpApiEndpoint.get("watch", "/v1/watch", {
     "last-event-id": Schema.optionalKey(
       Schema.String.annotate({
         description:
-          "The `id` of the last event received. The stream goes on after it; `initial` and `sinceRevision` " +
+          "The `id` of the last event received. The stream resumes after it; `initial` and `sinceRevision` " +
           "then mean nothing. Browsers send it when they connect again. An id that this cluster has not reached gets 410."
       })
     )
@@ -60,7 +60,7 @@ const watchMany = HttpApiEndpoint.post("watchMany", "/v1/watch", {
 }).annotate(
   OpenApi.Description,
   "Streams the changes of up to 10,000 watches. Each message has the `id` of its watch. A watch that fails ends with " +
-    "`failed`, and the others go on."
+    "`failed`, and the others continue."
 )
 
 export const Watches = HttpApiGroup.make("watches").add(watch).add(watchMany)

@@ -9,9 +9,9 @@ import { type CronSchedule, makeScheduleControls } from "./Controls.ts"
 import { checkSchedule, type CronOptions } from "./Options.ts"
 import { startSchedule } from "./Start.ts"
 
-/** One attempt at the job of an instant. Its `id` is the instant in ISO 8601. */
+/** One attempt at a scheduled job. Its `id` is the scheduled time in ISO 8601. */
 export interface CronRun extends Omit<Job<unknown>, "data"> {
-  /** The instant of the pattern, which is earlier than now after an outage or a retry. */
+  /** The scheduled time, which is earlier than now after an outage or a retry. */
   readonly scheduledAt: DateTime.Utc
 }
 
@@ -42,7 +42,7 @@ const layer = <E, R>(
 ): Layer.Layer<never, InvalidRequest, DistKv | Exclude<R, Scope.Scope>> =>
   Layer.effectDiscard(start(name, pattern, handler, options))
 
-/** Runs a handler at the instants of a cron pattern, in one of the processes that declare the same name. */
+/** Runs a handler on a cron schedule, in one of the processes that declare the same name. */
 export const CronJob = {
   /** Declares the schedule, and works on its jobs until the scope closes. It does not wait for the store. */
   start,

@@ -89,9 +89,9 @@ export interface Status {
     /** Why this node cannot write the backup, or what it waits for there, and the remedy. */
     readonly problem: string | null
   } | undefined
-  /** Redis' protocol on this node. Absent unless it has the option `redis`. */
+  /** The Redis protocol on this node. Absent unless it has the option `redis`. */
   readonly redis?: {
-    /** The URL for Redis' clients on this node's machine. */
+    /** The URL for Redis clients on this node's machine. */
     readonly url: string
     /** The node that executes the commands; null before the first client, and while this node reaches none. */
     readonly owner: string | null

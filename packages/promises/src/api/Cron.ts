@@ -2,9 +2,9 @@
 import type { Abortable } from "./Keys.ts"
 import type { Job, QueueOptions, Worker, WorkOptions } from "./Queue.ts"
 
-/** One attempt at the job of an instant. Its `id` is the instant in ISO 8601. */
+/** One attempt at a scheduled job. Its `id` is the scheduled time in ISO 8601. */
 export interface CronRun extends Omit<Job<unknown>, "data"> {
-  /** The instant of the pattern, which is earlier than now after an outage or a retry. */
+  /** The scheduled time, which is earlier than now after an outage or a retry. */
   readonly scheduledAt: Date
 }
 
@@ -12,9 +12,9 @@ export interface CronRun extends Omit<Job<unknown>, "data"> {
 export interface CronSchedule extends Worker {
   /** Adds a job now, without waiting for it to run. False if the schedule is paused, or its last job is unfinished. */
   readonly runNow: (options?: Abortable) => Promise<boolean>
-  /** Stops the schedule in all replicas, also through restarts. A running job goes on. */
+  /** Stops the schedule in all replicas, also through restarts. A running job continues. */
   readonly pause: (options?: Abortable) => Promise<void>
-  /** Ends a pause. The instants within it are not made up for. */
+  /** Ends a pause. The skipped runs are not made up. */
   readonly resume: (options?: Abortable) => Promise<void>
 }
 
@@ -24,7 +24,7 @@ export interface CronOptions
 {
   /** The IANA zone of the pattern, such as `"Europe/Berlin"`. Default: `"UTC"`. */
   readonly timeZone?: string | undefined
-  /** After an outage, the latest missed instant runs once, unless this is `"skip"`. Default: `"run"`. */
+  /** After an outage, the latest missed run is made up, unless this is `"skip"`. Default: `"run"`. */
   readonly missed?: "run" | "skip" | undefined
   /** How often a job is tried before it counts as failed. Default: 1. */
   readonly attempts?: number | undefined

@@ -252,7 +252,7 @@ export interface DistKv extends AsyncDisposable {
     options?: QueueOptions
   ) => Queue<A, In>
   /**
-   * Runs the handler at the instants of a cron pattern, in one of the processes that declare the same name. It returns
+   * Runs the handler on a cron schedule, in one of the processes that declare the same name. It returns
    * at once, and throws if the pattern, the zone or an option is invalid.
    *
    * @example

@@ -70,7 +70,7 @@ export interface Held extends AsyncDisposable {
   readonly signal: AbortSignal
   /** Resolves at the same time. */
   readonly lost: Promise<void>
-  /** If the cluster does not confirm the release in time, it goes on in the background. */
+  /** If the cluster does not confirm the release in time, it continues in the background. */
   readonly release: () => Promise<void>
 }
 

@@ -43,7 +43,7 @@ export interface SshOptions {
 /** A cluster of one node that keeps all data in memory, for tests and first steps. Only `redis` opens a port. */
 export interface MemoryOptions extends StartOptions {
   readonly memory: true
-  /** Serve Redis' protocol; with true, at 127.0.0.1:6379. Default: no. */
+  /** Serve the Redis protocol; with true, at 127.0.0.1:6379. Default: no. */
   readonly redis?: boolean | RedisOptions | undefined
 }
 
@@ -55,17 +55,17 @@ export interface Listen {
   readonly port: number
 }
 
-/** The listener and the memory for Redis' protocol. All replicas should have the same `maxMemory` and `policy`. */
+/** The listener and memory for the Redis protocol. All replicas should have the same `maxMemory` and `policy`. */
 export interface RedisOptions {
   /** The interface. Any other than loopback needs `tls` or `insecureRedis`, and a password. Default: 127.0.0.1. */
   readonly host?: string | undefined
   /** The port, or 0 for any free one. Default: 6379. */
   readonly port?: number | undefined
-  /** Like Redis' `requirepass`: clients need it, `redisUrl` or a token, on any address. It does not guard HTTP. */
+  /** Like `requirepass` in Redis: clients need it, `redisUrl` or a token, on any address. It does not guard HTTP. */
   readonly password?: string | undefined
   /** The path of a file with that password. It is read at the start. */
   readonly passwordFile?: string | undefined
-  /** The memory for Redis' keys, in bytes or as "100MiB". Default: 256 MiB, less in a container below 1.2 GiB. */
+  /** The memory for Redis keys, in bytes or as "100MiB". Default: 256 MiB, less in a container below 1.2 GiB. */
   readonly maxMemory?: number | string | undefined
   /** Which keys are evicted at that limit. Default: `noeviction`, with which commands that add data fail. */
   readonly policy?: "noeviction" | "volatile-lru" | "allkeys-lru" | undefined
@@ -75,7 +75,7 @@ export interface RedisOptions {
   readonly outageTimeout?: Duration | undefined
   /** The CPU time that a script may take without deleting anything, and a twelfth of its total. Default: 5 seconds. */
   readonly scriptTimeout?: Duration | undefined
-  /** The keyspace notifications until a client's `CONFIG SET` stores others, in Redis' letters, such as `"Ex"`. */
+  /** The keyspace notifications until a client's `CONFIG SET` stores others, as flags such as `"Ex"`. */
   readonly notifyKeyspaceEvents?: string | undefined
   /**
    * A crash of the owner closes all subscribers, since they may have missed messages. Default: false, but true for a
@@ -187,13 +187,13 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly advertise?: string | undefined
   /** The node's id, set at its first start. Default: a random id. */
   readonly nodeId?: string | undefined
-  /** Serve Redis' protocol; with true, at 127.0.0.1:6379. Default: no. */
+  /** Serve the Redis protocol; with true, at 127.0.0.1:6379. Default: no. */
   readonly redis?: boolean | RedisOptions | undefined
-  /** Serve Redis' protocol without TLS, also to other machines. Its clients still need a password. Default: false. */
+  /** Serve the Redis protocol without TLS, also to other machines. Clients still need a password. Default: false. */
   readonly insecureRedis?: boolean | undefined
   /**
-   * Run the node in a worker thread, so that a blocked event loop causes no election, and so that the node closes in
-   * order even after `process.exit`. Default: true with `ephemeral`, and otherwise false.
+   * Run the node in a worker thread, so that a blocked event loop causes no election, and so that the node shuts down
+   * gracefully even after `process.exit`. Default: true with `ephemeral`, and otherwise false.
    */
   readonly thread?: boolean | undefined
   /** A follower starts an election after one to two times this duration without a leader. Default: 1 s. */
@@ -213,7 +213,7 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly forgetAfter?: Duration | undefined
   /** The data directory does not outlast the replica, so a voter that closes gives up its vote. Default: false. */
   readonly ephemeral?: boolean | undefined
-  /** False for a job or an autoscaled worker: it never votes, and never founds or restores a cluster. Default: true. */
+  /** False for a job or autoscaled worker: it never votes, and never creates or restores a cluster. Default: true. */
   readonly voter?: boolean | undefined
   /** The availability zone or rack of this replica. The voters are spread over the zones. */
   readonly zone?: string | undefined

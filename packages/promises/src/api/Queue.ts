@@ -99,7 +99,7 @@ export interface Queue<A, In = A> extends JobManagement {
     data: In,
     options?: JobOptions & Abortable
   ) => Promise<AddedJob>
-  /** No replica starts a job until `resume`. Running jobs go on, and new ones can be added. */
+  /** No replica starts a job until `resume`. Running jobs continue, and new ones can be added. */
   readonly pause: (options?: Abortable) => Promise<void>
   /** Ends a pause. */
   readonly resume: (options?: Abortable) => Promise<void>

@@ -23,7 +23,7 @@ export interface StartOptions {
   readonly timeout?: Duration | undefined
   /** On SIGTERM and SIGINT, finish the running jobs, and hand over votes, leadership and locks. Default: true. */
   readonly signals?: boolean | undefined
-  /** How long running jobs may go on after such a signal, before they are aborted. Default: 20 s. */
+  /** How long running jobs may continue after such a signal, before they are aborted. Default: 20 s. */
   readonly shutdownTimeout?: Duration | undefined
   /** The holder that the entries of locks name, for `distkv locks` and the dashboard. Default: this process. */
   readonly holder?: {

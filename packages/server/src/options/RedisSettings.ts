@@ -18,7 +18,7 @@ export const redisSettings = {
     text: SettingText.restricted(SettingText.bytes, SettingText.bytes.expected, (value) => value >= 1),
     convert: (input) => typeof input === "string" ? SettingText.bytes.parse(input) ?? input : input,
     name: "redisMaxMemory",
-    flag: "With --redis: the most memory for Redis' keys (default: 256MiB, and less in a container below 1.2GiB)"
+    flag: "With --redis: the most memory for Redis keys (default: 256MiB, and less in a container below 1.2GiB)"
   }),
   policy: Setting.define({
     value: Schema.Literals(policies),

@@ -24,17 +24,17 @@ export interface TlsFiles {
   readonly clientRole?: "read" | "write" | "admin" | undefined
 }
 
-/** The listener and the memory for Redis' protocol. All replicas should have the same `maxMemory` and `policy`. */
+/** The listener and memory for the Redis protocol. All replicas should have the same `maxMemory` and `policy`. */
 export interface RedisOptions {
   /** The interface. Any other than loopback needs `tls` or `insecureRedis`, and a password. Default: 127.0.0.1. */
   readonly host?: string | undefined
   /** The port, or 0 for any free one. Default: 6379. */
   readonly port?: number | undefined
-  /** Like Redis' `requirepass`: clients need it, `redisUrl` or a token, on any address. It does not guard HTTP. */
+  /** Like `requirepass` in Redis: clients need it, `redisUrl` or a token, on any address. It does not guard HTTP. */
   readonly password?: string | Redacted.Redacted | undefined
   /** The path of a file with that password. It is read at the start. */
   readonly passwordFile?: string | undefined
-  /** The memory for Redis' keys, in bytes or as "100MiB". Default: 256 MiB, less in a container below 1.2 GiB. */
+  /** The memory for Redis keys, in bytes or as "100MiB". Default: 256 MiB, less in a container below 1.2 GiB. */
   readonly maxMemory?: number | string | undefined
   /** Which keys are evicted at that limit. Default: `noeviction`, with which commands that add data fail. */
   readonly policy?: "noeviction" | "volatile-lru" | "allkeys-lru" | undefined
@@ -44,7 +44,7 @@ export interface RedisOptions {
   readonly outageTimeout?: DurationInput | undefined
   /** The CPU time that a script may take without deleting anything, and a twelfth of its total. Default: 5 seconds. */
   readonly scriptTimeout?: DurationInput | undefined
-  /** The keyspace notifications until a client's `CONFIG SET` stores others, in Redis' letters, such as `"Ex"`. */
+  /** The keyspace notifications until a client's `CONFIG SET` stores others, as flags such as `"Ex"`. */
   readonly notifyKeyspaceEvents?: string | undefined
   /**
    * A crash of the owner closes all subscribers, since they may have missed messages. Default: false, but true for a
@@ -97,7 +97,7 @@ export interface ServerOptions
   /** The data directory, which holds the node's keys, identity, log and state. It is created at the first start. */
   readonly dataDir: string
   /**
-   * The `host:port` of identical replicas, which found a cluster or join theirs, and keep it whole. A name stands for
+   * The `host:port` of identical replicas, which bootstrap or join a cluster, and keep it whole. A name stands for
    * all its addresses. Needs `secret` or `secretFile`.
    */
   readonly peers?: ReadonlyArray<string> | undefined
@@ -124,9 +124,9 @@ export interface ServerOptions
   readonly etcd?: boolean | undefined
   /** The pause between the progress messages of etcd's watches with `progress_notify`. Default: 10 minutes. */
   readonly etcdProgressInterval?: DurationInput | undefined
-  /** Serve Redis' protocol; with true, at 127.0.0.1:6379. Default: no. */
+  /** Serve the Redis protocol; with true, at 127.0.0.1:6379. Default: no. */
   readonly redis?: boolean | RedisOptions | undefined
-  /** Serve Redis' protocol without TLS, also to other machines. Its clients still need a password. Default: false. */
+  /** Serve the Redis protocol without TLS, also to other machines. Clients still need a password. Default: false. */
   readonly insecureRedis?: boolean | undefined
   /** Time-outs, sizes and numbers of HTTP connections. */
   readonly httpLimits?: HttpLimits | undefined
@@ -134,7 +134,7 @@ export interface ServerOptions
   readonly bootstrap?: boolean | undefined
   /**
    * The `host:port` of members, tried in turn until one admits this node. Ignored once the node is a member. With a
-   * secret, it is the same as `peers`, but never founds a cluster.
+   * secret, it is the same as `peers`, but never bootstraps a cluster.
    */
   readonly join?: ReadonlyArray<string> | undefined
   /** Which keys are accepted: only those in `authorized.keys` (`file`, the default), or also those of members. */
@@ -150,7 +150,7 @@ export interface ServerOptions
   /** Other settings of the stores. They take precedence over the fields above. */
   readonly storage?: Partial<LmdbStorage.LmdbSettings> | undefined
   /**
-   * Run the node and its HTTP interface in a worker thread, so that they go on while the service blocks its event loop.
+   * Run the node and its HTTP interface in a worker thread, which continues while the service blocks its event loop.
    * The other options must then be data, not functions. Default: false.
    */
   readonly thread?: boolean | undefined

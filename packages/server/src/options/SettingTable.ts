@@ -98,12 +98,12 @@ const listeners: Definitions = {
   etcdProgressInterval: { ...etcdSettings.etcdProgressInterval, needs: "etcd" },
   redis: {
     text: hostPort,
-    flag: "Also serve Redis' protocol at this address, such as 127.0.0.1:6379",
-    runFlag: "The address for Redis' clients (default: 127.0.0.1:6379)"
+    flag: "Also serve the Redis protocol at this address, such as 127.0.0.1:6379",
+    runFlag: "The address for Redis clients (default: 127.0.0.1:6379)"
   },
   insecureRedis: {
     text: toggle,
-    flag: "With --redis: serve Redis' protocol without TLS, also to other machines; clients need a password"
+    flag: "With --redis: serve the Redis protocol without TLS, also to other machines; clients need a password"
   }
 }
 
@@ -114,7 +114,7 @@ const redisPassword: Definitions = {
     name: "redisPassword",
     isSecret: true,
     isCritical: true,
-    flag: "With --redis: the password of Redis' clients. Prefer the variable or the file, since all users see arguments"
+    flag: "With --redis: the password of Redis clients. Prefer the variable or the file, since all users see arguments"
   },
   passwordFile: {
     text: file,

@@ -1,4 +1,4 @@
-/** `redis copy`: moves Redis' keys into distkv, or out again. */
+/** `redis copy`: moves Redis keys into distkv, or out again. */
 import { certificatesIn } from "@distkv/client/internal"
 import { describeThrown, SettingText } from "@distkv/core/internal"
 import type { CopyProgress } from "@distkv/redis/internal"
@@ -71,7 +71,7 @@ const copyCommand = Command.make("copy", {
     yield* (yield* Json) ? printJson({ copied }) : printLine(`copied ${copied} ${copied === 1 ? "key" : "keys"}`)
   })).pipe(
     Command.withDescription(
-      "Copy all keys with their deadlines between two servers of Redis' protocol, and compare both sides"
+      "Copy all keys with their deadlines between two Redis-compatible servers, and compare both sides"
     ),
     Command.withExamples([{
       command: "distkv redis copy redis://127.0.0.1:6379 redis://127.0.0.1:6380",
@@ -80,6 +80,6 @@ const copyCommand = Command.make("copy", {
   )
 
 export const redisCommand = Command.make("redis").pipe(
-  Command.withDescription("Move Redis' keys into distkv, or out again"),
+  Command.withDescription("Move Redis keys into distkv, or out again"),
   Command.withSubcommands([copyCommand])
 )

@@ -11,15 +11,15 @@ const gauges: ReadonlyArray<readonly [string, string, (schedule: ScheduleReport)
   ["late_seconds", "Time for which a late schedule should have begun a run, or 0.", ({ lateMs }) => lateMs / 1000],
   [
     "last_success_timestamp_seconds",
-    "The instant of the last run that succeeded, in seconds since 1970, or 0.",
+    "The scheduled time of the last run that succeeded, in seconds since 1970, or 0.",
     ({ lastSuccessAt }) => (lastSuccessAt ?? 0) / 1000
   ],
   [
     "success_overdue_seconds",
-    "Time since the first instant after the last success, or 0.",
+    "Time since the first scheduled time after the last success, or 0.",
     ({ successOverdueMs }) => successOverdueMs / 1000
   ],
-  ["hung", "1 while a handler goes on after its timeout.", ({ state }) => Number(state === "hung")],
+  ["hung", "1 while a handler still runs after its timeout.", ({ state }) => Number(state === "hung")],
   ["paused", "1 while the schedule is paused.", ({ paused }) => Number(paused)],
   ["declared", "1 while a process declares the schedule.", ({ declared }) => Number(declared)]
 ]

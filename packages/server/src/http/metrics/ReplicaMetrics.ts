@@ -14,9 +14,9 @@ export const writeReplicaMetrics = (out: Exposition, { members, ready, replica }
     "Discovered addresses that do not answer, and names without an address.",
     replica.missing.length
   )
-  out.gauge("replica_other_clusters", "Other clusters that this replica is meeting.", replica.otherClusters.length)
+  out.gauge("replica_other_clusters", "Other clusters that this replica can see.", replica.otherClusters.length)
   if (replica.expect === null) return
-  out.gauge("cluster_expected_voters", "Voters that the cluster keeps, or is to be founded with.", replica.expect)
+  out.gauge("cluster_expected_voters", "Voters that the cluster keeps, or is to be bootstrapped with.", replica.expect)
   out.gauge(
     "cluster_standby_learners",
     "Learners that may take a voter's place, without the silent ones.",

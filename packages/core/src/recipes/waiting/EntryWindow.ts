@@ -19,6 +19,11 @@ const sweepMs = 10
 /** A sweep that is this late shows a shortage of CPU time, which counts for `busyMs`. */
 const lateMs = 50
 const busyMs = 1000
+/**
+ * If even the shortest turn outlasts the pause of a CPU quota, other work blocks the event loop. An entry then takes
+ * seconds however few are under way, so each further millisecond makes room for some contenders.
+ */
+const blockedTurn = { minMs: 100, roomPerMs: 3 }
 const minPortion = 64
 /** A contender is refused once it has waited for this share of its timeout. */
 const maxWaitShare = { usual: 3 / 4, shedding: 1 / 4 }
@@ -48,6 +53,8 @@ export class EntryWindow {
   #size = minWindow
   #busyUntil = -Infinity
   #isSweeping = false
+  /** The shortest time between two sweeps since they began. */
+  #shortestTurnMs = Infinity
 
   constructor(backlog: Backlog) {
     this.#backlog = backlog
@@ -59,6 +66,7 @@ export class EntryWindow {
     else this.#waiting.add(entrant)
     if (this.#isSweeping || !this.#needsSweeps) return Effect.void
     this.#isSweeping = true
+    this.#shortestTurnMs = Infinity
     return Effect.forkDetach(this.#sweepAfter(entrant.since))
   }
 
@@ -88,6 +96,7 @@ export class EntryWindow {
     return Effect.flatMap(Effect.delay(now, sweepMs), (at) => {
       if (at - previous > sweepMs + lateMs) this.#busyUntil = at + busyMs
       this.#resize(at)
+      this.#widenIfBlocked(at, at - previous)
       this.#sweep(at)
       this.#isSweeping = this.#needsSweeps
       return this.#isSweeping ? this.#sweepAfter(at) : Effect.void
@@ -100,6 +109,14 @@ export class EntryWindow {
     this.#marks.push({ at, ended: this.#ended })
     while (this.#marks[0]!.at < at - ms) this.#marks.shift()
     this.#size = Math.max(minWindow, this.#ended - this.#marks[0]!.ended)
+  }
+
+  #widenIfBlocked(at: number, turnMs: number): void {
+    const isFirst = this.#shortestTurnMs === Infinity
+    this.#shortestTurnMs = Math.min(this.#shortestTurnMs, turnMs)
+    // A flood makes long turns too, but they grow.
+    if (isFirst || turnMs > 2 * this.#shortestTurnMs || this.#backlog.isShedding(at, 0)) return
+    this.#size = Math.max(this.#size, blockedTurn.roomPerMs * (this.#shortestTurnMs - blockedTurn.minMs))
   }
 
   #sweep(at: number): void {

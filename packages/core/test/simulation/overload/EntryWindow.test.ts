@@ -7,8 +7,8 @@ import { LockShedding } from "../../../src/recipes/waiting/LockShedding.ts"
 
 const timeoutMs = 5000
 
-/** An answer takes `answerMs`, and then `workMs` of the process's time. */
-const startProcess = (costs: { readonly workMs: number; answerMs: number }) => {
+/** An answer takes `answerMs` for each of its `steps`, and then `workMs` of the process's time. */
+const startProcess = (costs: { readonly workMs: number; answerMs: number; readonly steps?: number }) => {
   const { world } = SimCluster.make({ nodes: 1, seed: 1 })
   const host = world.host("service")
   const shedding = new LockShedding()
@@ -20,7 +20,7 @@ const startProcess = (costs: { readonly workMs: number; answerMs: number }) => {
       seen.entered.push(n)
       seen.longestWaitMs = Math.max(seen.longestWaitMs, (yield* now) - since)
       seen.mostUnderWay = Math.max(seen.mostUnderWay, ++seen.underWay)
-      yield* Effect.sleep(costs.answerMs)
+      for (let i = 0; i < (costs.steps ?? 1); i++) yield* Effect.sleep(costs.answerMs)
       host.work(costs.workMs)
       seen.underWay--
     })
@@ -34,8 +34,8 @@ const startProcess = (costs: { readonly workMs: number; answerMs: number }) => {
     for (let at = 0; at < ms; at += 20) host.after(at, () => start(count))
     world.run(ms)
   }
-  /** Keeps the process busy with other work, in turns of 100 ms. */
-  const occupy = () => host.fork(Effect.forever(Effect.delay(Effect.sync(() => host.work(100)), 1)))
+  /** Keeps the process busy with other work, in turns of this length. */
+  const occupy = (ms = 100) => host.fork(Effect.forever(Effect.delay(Effect.sync(() => host.work(ms)), 1)))
   offer(1, 1000)
   world.run(2000)
   return { calls, occupy, offer, seen, start, world }
@@ -68,6 +68,16 @@ it("a process that is busy with other work still takes all its locks", () => {
   offer(20, 10_000)
   world.run(1000)
   assert.strictEqual(seen.entered.length, calls.length)
+})
+
+// fails-with: blocked-loop-closes-the-entry-window
+it.each([250, 400])("a burst over several turns enters although other work blocks each turn for %d ms", (ms) => {
+  const { calls, occupy, offer, seen, world } = startProcess({ workMs: 0.3, answerMs: 2, steps: 5 })
+  occupy(ms)
+  offer(8, 5 * ms)
+  world.run(timeoutMs)
+  assert.strictEqual(seen.entered.length, calls.length)
+  assert.isBelow(seen.longestWaitMs, timeoutMs - 6 * ms)
 })
 
 // fails-with: entry-window-refuses-all-at-once, interrupted-lock-keeps-its-room

@@ -12,10 +12,11 @@ import { join } from "node:path"
 import fifth from "./fifthRelease/recorded/values.json" with { type: "json" }
 import fourth from "./fourthRelease/recorded/values.json" with { type: "json" }
 import second from "./secondRelease/recorded/values.json" with { type: "json" }
+import seventh from "./seventhRelease/recorded/values.json" with { type: "json" }
 import third from "./thirdRelease/recorded/values.json" with { type: "json" }
 
 const packages = join(import.meta.dirname, "..", "..")
-const values = Object.entries({ second, third, fourth, fifth }).flatMap(([release, recorded]) =>
+const values = Object.entries({ second, third, fourth, fifth, seventh }).flatMap(([release, recorded]) =>
   Object.entries(recorded).map(([entry, names]) => ({ release, entry, names: names.split(" ") }))
 )
 

@@ -21,7 +21,7 @@ export const bundleProgram = (): () => void => {
 /** The variable of each flag, by command. The global flags are those of the empty command. */
 type Recorded = Record<string, Record<string, string | null>>
 
-export type Flags = Readonly<Record<string, string | number | true>>
+export type Flags = Readonly<Record<string, string | number | boolean>>
 
 export interface Call {
   readonly args?: ReadonlyArray<string>
@@ -68,6 +68,7 @@ export class Shell {
     })
     const words = Object.entries(flags).flatMap(([flag, value]) => {
       this.used.add(`${flag in this.recorded[""]! ? "" : command} --${flag}`)
+      if (value === false) return [`--${flag}=false`]
       return value === true ? [`--${flag}`] : [`--${flag}`, String(value)]
     })
     const own = { HOME: this.directory, NO_COLOR: "1", NODE_COMPILE_CACHE: join(bundle, "cache") }

@@ -161,7 +161,7 @@ if (isNewEnough(process.versions.node)) {
   }
   const bufferOption = runsNodes ? chooseBufferOption(givenOptions, process.versions.node) : undefined
   if (bufferOption !== undefined) setFlagsFromString(bufferOption)
-  const streamingOption = command === "import" ? chooseStreamingOption(givenOptions, process.versions.node) : undefined
+  const streamingOption = chooseStreamingOption(command, givenOptions, process.versions.node)
   if (streamingOption !== undefined) setFlagsFromString(streamingOption)
   if (runsCommand) globalThis[Symbol.for("distkv.inheritedStdio")] = findInheritedStdio()
   module.enableCompileCache?.()

@@ -68,13 +68,15 @@ export const chooseCodeOptions = (given, nodeVersion) => {
 }
 
 /**
- * For a command that streams many keys. The young generation of its heap would grow to 128 MiB, which takes an import
- * from 175 to 290 MiB and saves an eighth of its time. Unlike a limit, this option works without a restart, which would
- * close a pipe such as `<(…)`. It is returned only for the Node versions that are known to have it.
+ * For the commands that stream many keys. The young generation of their heap would grow to 128 MiB, which takes them
+ * from under 200 to 290 MiB and saves at most an eighth of their time. Unlike a limit, this option works without a
+ * restart, which would close a pipe such as `<(…)`. Only the Node versions that are known to have it get it.
+ * @param {string | undefined} command
  * @param {ReadonlyArray<string>} given
  * @param {string} nodeVersion
  */
-export const chooseStreamingOption = (given, nodeVersion) => {
+export const chooseStreamingOption = (command, given, nodeVersion) => {
+  if (command !== "import" && command !== "list") return undefined
   const major = Number.parseInt(nodeVersion, 10)
   const isChosen = listNames(given).some((name) => name.includes("semi-space"))
   return major >= 22 && major <= 24 && !isChosen ? "--semi-space-growth-factor=1" : undefined

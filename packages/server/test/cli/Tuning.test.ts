@@ -5,7 +5,7 @@ const tuning: {
   readonly chooseHeapOptions: (given: ReadonlyArray<string>, memoryLimit: number | undefined) => ReadonlyArray<string>
   readonly chooseCodeOptions: (given: ReadonlyArray<string>, nodeVersion: string) => ReadonlyArray<string>
   readonly chooseBufferOption: (given: ReadonlyArray<string>, nodeVersion: string) => string | undefined
-  readonly chooseStreamingOption: (given: ReadonlyArray<string>, nodeVersion: string) => string | undefined
+  readonly chooseStreamingOption: (command: string, given: ReadonlyArray<string>, node: string) => string | undefined
 } = await import(new URL("../../bin/tuning.mjs", import.meta.url).href)
 
 describe("the options of V8", () => {
@@ -28,10 +28,11 @@ describe("the options of V8", () => {
     assert.deepStrictEqual(tuning.chooseCodeOptions(["--invocation_count_for_turbofan=5"], "24.2.0"), all.slice(0, 1))
   })
 
-  it("keep the young generation of an import small, unless the user has sized it", () => {
-    const chosen = ["22.13.0", "24.2.0", "27.0.0"].map((version) => tuning.chooseStreamingOption([], version))
+  it.each(["import", "list"])("keep the young generation of %s small, unless the user has sized it", (command) => {
+    const chosen = ["22.13.0", "24.2.0", "27.0.0"].map((version) => tuning.chooseStreamingOption(command, [], version))
     assert.deepStrictEqual(chosen, ["--semi-space-growth-factor=1", "--semi-space-growth-factor=1", undefined])
-    assert.isUndefined(tuning.chooseStreamingOption(["--max_semi_space_size=8"], "24.2.0"))
+    assert.isUndefined(tuning.chooseStreamingOption(command, ["--max_semi_space_size=8"], "24.2.0"))
+    assert.isUndefined(tuning.chooseStreamingOption("start", [], "24.2.0"))
   })
 
   it("count buffers as heap on the versions of Node that can, unless the user has decided", () => {

@@ -54,7 +54,8 @@ export const noPledge = (own: Incarnation): Pledge => ({ promised: { round: 0, b
  * bootstrap until its first entry is durable, so that after a crash in between the next start completes it. `raftPort`
  * is a port that was chosen at random, so that the address survives a restart. `refused` is set once the cluster has
  * refused this node for good. `pledge` is set while a replica that may found a cluster belongs to none.
- * `replacedBy` is set once the node has stopped for a recovered cluster that lacks some of its writes.
+ * `replacedBy` is set once the node has stopped for a cluster that lacks some of its writes: a recovered one, or its
+ * own after most voters went back to older copies.
  * `declinedVote` is true from a start with `voter: false` until the node can be promoted again.
  */
 export const Identity = Schema.Struct({

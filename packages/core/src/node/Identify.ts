@@ -6,6 +6,7 @@ import type { Settings } from "../DistKvSettings.ts"
 import type { ClusterId, Identity, Incarnation, NodeId } from "../domain/Identity.ts"
 import { LogStore, type RecoveredLog } from "../ports/LogStore.ts"
 import { Transport } from "../ports/Transport.ts"
+import { lostByLeader } from "../raft/log/LostByLeader.ts"
 import { forkedData } from "./OutdatedData.ts"
 
 /** `count` random bytes as lower-case hexadecimal digits, from the `SecureRandom` in the context if there is one. */
@@ -53,6 +54,7 @@ export const identify = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Identity, InvalidRequest | StorageFailed, LogStore | Transport> {
   const { identity } = recovered
   if (identity !== null) {
+    if (identity.replacedBy === identity.clusterId) return yield* lostByLeader(null)
     if (identity.replacedBy !== undefined) return yield* forkedData(identity.replacedBy)
     if (settings.nodeId === null || settings.nodeId === identity.nodeId) {
       return settings.start === "bootstrap" && recovered.last === 0 ? yield* stopWaitingForPeers(identity) : identity

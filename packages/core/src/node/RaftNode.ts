@@ -15,6 +15,7 @@ import { type HardState, LogStore, type RecoveredLog } from "../ports/LogStore.t
 import { StateStore } from "../ports/StateStore.ts"
 import { type OpenTransport, Transport } from "../ports/Transport.ts"
 import type { Permit } from "../raft/leases/Permit.ts"
+import { isLostByLeader } from "../raft/log/LostByLeader.ts"
 import type { ReplicaSettings } from "../raft/membership/ReplicaState.ts"
 import { Admission } from "../raft/roles/Admission.ts"
 import { Observer } from "../raft/roles/Observer.ts"
@@ -123,7 +124,7 @@ export const make = Effect.fnUntraced(function*(
   })
   yield* offerSkipping(state, storeClock, checkpointer.soon)
   const { fail } = yield* start({ state, watches }, checkpointer, [
-    play(state, roles, inbox),
+    Effect.tapDefect(play(state, roles, inbox), (defect) => rememberLoss(defect, state, tasks)),
     committer.run,
     committer.watch,
     checkpointer.run,
@@ -135,6 +136,19 @@ export const make = Effect.fnUntraced(function*(
   const parts = { fail, state, transport, committer, checkpointer, snapshots, entriesPage: yield* EntriesPage }
   return { ...lifecycle, ...own, ...parts, clock, storeClock, watches, stateStore: yield* StateStore }
 })
+
+/**
+ * Marks the directory of a node whose leader lacks a committed entry, so that it does not start again. A new run would
+ * let the leader replace the entries after its checkpoint, or all of its data with a snapshot.
+ */
+const rememberLoss = (
+  defect: unknown,
+  { clusterId }: Assembly["state"],
+  { saveSuccessor }: BackgroundTasks.BackgroundTasks
+): Effect.Effect<void> =>
+  clusterId !== null && isLostByLeader(defect)
+    ? Effect.callback<void>((resume) => saveSuccessor(clusterId, () => resume(Effect.void)))
+    : Effect.void
 
 /** The parts of a node that only simulations vary. */
 const readVariedParts = Effect.all({ level: ProgramLevel, turnWork: TurnWork, historyFloor: HistoryFloor })

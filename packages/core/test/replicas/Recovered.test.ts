@@ -6,7 +6,7 @@ import type { ClusterId } from "../../src/domain/Identity.ts"
 import { beginFrom, remains } from "../../src/node/Offline.ts"
 import { LogStore } from "../../src/ports/LogStore.ts"
 import { StateStore } from "../../src/ports/StateStore.ts"
-import { discover, wholeCluster } from "./worlds.ts"
+import { discover, followerOf, wholeCluster } from "./worlds.ts"
 
 /** A meeting that began while the successor was down has to time out first. */
 const meetingLimit = 6 * T
@@ -22,7 +22,7 @@ const recover = (replicas: ReplicaWorld, from: SimNode, command: "recover" | "re
     return Context.add(Context.make(LogStore, log), StateStore, state)
   }
   const { address, id } = node
-  const old = from.disk.identity!
+  const { replacedBy: _, ...old } = from.disk.identity!
   const identity = { ...old, nodeId: id, clusterId: id.slice(1).padStart(32, "0") as ClusterId }
   const self = { id, address, incarnation: old.incarnation, publicKey: publicKeyOf(id), http: null }
   const work = Effect.flatMap(Effect.provideContext(remains, storesOf(from)), (left) => {
@@ -134,4 +134,34 @@ it("a restored cluster stops no member of the original", () => {
   serve(replicas, ...old)
   replicas.run(meetingLimit)
   assert.isTrue(old.every(({ isRunning }) => isRunning), "I147")
+})
+
+// fails-with: forgets-that-its-leader-lost-entries
+it("a node whose peers were both rolled back stays stopped, so that its writes can be recovered", () => {
+  const replicas = wholeCluster(3, { checksRaft: false, settings: { checkpointInterval: 60 * T } })
+  const intact = replicas.node(followerOf(replicas))
+  const others = replicas.all.filter((node) => node !== intact)
+  for (const node of replicas.all) node.onEnd = () => {}
+  replicas.run(T)
+  const copies = others.map(({ disk }) => disk.copy())
+  replicas.call(intact.id, (kv) => kv.set("k", "newer"))
+  replicas.run(T)
+  intact.pause()
+  for (const [i, node] of others.entries()) {
+    node.crash()
+    node.disk.restore(copies[i]!)
+  }
+  serve(replicas, ...others)
+  intact.resume()
+  replicas.run(meetingLimit)
+  assert.include(reasonOf(intact), "the leader lacks the committed entry")
+  // The write is in no checkpoint, so a new run does not know that it is committed.
+  intact.start()
+  replicas.run(meetingLimit)
+  assert.isFalse(intact.isRunning)
+  assert.include(reasonOf(intact), "the leader lacks the committed entry at which this node has stopped")
+  for (const node of others) node.crash()
+  const successor = recover(replicas, intact)
+  serve(replicas, successor)
+  assert.strictEqual(new TextDecoder().decode(replicas.call(successor.id, (kv) => kv.get("k")).value), "newer")
 })

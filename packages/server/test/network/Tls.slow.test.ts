@@ -103,6 +103,19 @@ describe("a node's certificate", () => {
       }
     }))
 
+  it.live("its end is logged and warned of, even beside a client CA that expired long ago", () =>
+    Effect.gen(function*() {
+      const dir = yield* temporaryDirectory
+      const [old, current] = [yield* issue({ isAuthority: true, days: [-80, -40] }), yield* issue({ isAuthority: true })]
+      const [pair, clientCaFile] = [yield* issue({ days: [-80, 1] }), path.join(dir, "clients.crt")]
+      fs.writeFileSync(clientCaFile, old.cert + current.cert)
+      const node = yield* listening({ tls: { ...writePair(dir, pair), clientCaFile } })
+      const end = new X509Certificate(pair.cert).validToDate.toISOString()
+      yield* node.logs(`replace it in ${clientCaFile}`)
+      yield* node.logs(`the TLS certificate expires on ${end}: renew`)
+      yield* node.logs(`valid until ${end}`)
+    }))
+
   it.live("it is replaced once both files are written, and when a link is swapped", () =>
     Effect.gen(function*() {
       const dir = yield* temporaryDirectory

@@ -7,13 +7,18 @@ import { isIP } from "node:net"
 import { createSecureContext, type SecureContextOptions } from "node:tls"
 import type { TlsFiles } from "../../options/ServerConfig.ts"
 
+export interface CertificateInFile {
+  readonly certificate: X509Certificate
+  readonly file: string
+}
+
 export interface CertificatePair {
   readonly leaf: X509Certificate
   readonly issuers: ReadonlyArray<X509Certificate>
   /** The fingerprints of the authorities of client certificates. Without any, clients are not asked for one. */
   readonly authorities: ReadonlySet<string>
-  /** Of the whole chain and those authorities, the certificate that expires first, and its file. */
-  readonly firstToExpire: { readonly certificate: X509Certificate; readonly file: string }
+  /** The whole chain and those authorities. */
+  readonly all: ReadonlyArray<CertificateInFile>
   readonly context: SecureContextOptions
 }
 
@@ -65,12 +70,12 @@ export const pairOf = (
       try: () => createSecureContext(context),
       catch: (cause) => about(`cannot be used: ${describeThrown(cause)}`)
     })
-    const firstToExpire = [
+    const all = [
       ...[leaf, ...issuers].map((certificate) => ({ certificate, file: certFile })),
       ...clientCaFile === undefined ? [] : authorities.map((certificate) => ({ certificate, file: clientCaFile }))
-    ].reduce((first, next) => next.certificate.validToDate < first.certificate.validToDate ? next : first)
+    ]
     const fingerprints = new Set(authorities.map((one) => one.fingerprint256))
-    return { leaf, issuers, authorities: fingerprints, firstToExpire, context }
+    return { leaf, issuers, authorities: fingerprints, all, context }
   })
 
 const serverAuth = "1.3.6.1.5.5.7.3.1"

@@ -8,10 +8,11 @@ import { InvalidRequest } from "@distkv/core"
 import { describeThrown } from "@distkv/core/internal"
 import { fileSystem } from "@distkv/files/internal"
 import { Clock, Effect, Result, Semaphore } from "effect"
+import type { X509Certificate } from "node:crypto"
 import { resolve } from "node:path"
 import { dayMs, expiresSoon } from "../../access/Expiry.ts"
 import type { TlsFiles } from "../../options/ServerConfig.ts"
-import { type CertificatePair, doubtsAbout, oneLine, pairOf, type TlsContents } from "./CertificatePair.ts"
+import { type CertificateInFile, type CertificatePair, doubtsAbout, oneLine, pairOf, type TlsContents } from "./CertificatePair.ts"
 import { CertifiedClients } from "./CertifiedClients.ts"
 
 const pollMs = 500
@@ -40,6 +41,9 @@ const resolveFiles = ({ certFile, clientCaFile, clientRole, keyFile }: TlsFiles)
 const stampOf = (found: Result.Result<TlsContents, string>): string =>
   Result.isFailure(found) ? found.failure : found.success.map((content) => content?.toString("base64")).join(" ")
 
+const findFirstEndMs = (certificates: ReadonlyArray<X509Certificate>): number =>
+  certificates.reduce((firstMs, { validToDate }) => Math.min(firstMs, validToDate.getTime()), Infinity)
+
 export class ServedCertificate {
   pair: CertificatePair
   failedReloads = 0
@@ -51,7 +55,7 @@ export class ServedCertificate {
   #used: string
   #seen: string
   #refused: string | null = null
-  #remindAtMs = 0
+  readonly #remindAtMs = new WeakMap<X509Certificate, number>()
 
   private constructor(files: TlsFiles, pair: CertificatePair, stamp: string) {
     this.clients = new CertifiedClients(files.clientRole)
@@ -71,7 +75,7 @@ export class ServedCertificate {
 
   /** The earliest end of a certificate that connections need. */
   get expiresAtMs(): number {
-    return this.pair.firstToExpire.certificate.validToDate.getTime()
+    return findFirstEndMs(this.pair.all.map(({ certificate }) => certificate))
   }
 
   /** Follows the files until it is interrupted. `host` is the name under which clients reach the node. */
@@ -100,7 +104,6 @@ export class ServedCertificate {
       if (Result.isSuccess(pair)) {
         this.pair = pair.success
         this.#used = stamp
-        this.#remindAtMs = 0
         yield* this.#announce(host)
       } else if (isAsked || stamp !== this.#refused) {
         this.#refused = stamp
@@ -113,26 +116,33 @@ export class ServedCertificate {
   #announce(host: string): Effect.Effect<void> {
     return Effect.gen({ self: this }, function*() {
       const name = `the TLS certificate ${this.#files.certFile}`
-      yield* Effect.logInfo(`serving ${name}, valid until ${new Date(this.expiresAtMs).toISOString()}`)
+      const end = new Date(findFirstEndMs([this.pair.leaf, ...this.pair.issuers]))
+      yield* Effect.logInfo(`serving ${name}, valid until ${end.toISOString()}`)
       for (const doubt of doubtsAbout(this.pair, host, yield* Clock.currentTimeMillis)) {
         yield* Effect.logWarning(`${name} ${doubt}`)
       }
     })
   }
 
-  /** Warns daily once a certificate expires soon, and when it has expired. */
+  /** Looks at every certificate, since an unused CA that has expired must not hide the end of another. */
   #remind(): Effect.Effect<void> {
-    return Effect.flatMap(Clock.currentTimeMillis, (nowMs) => {
-      const { certificate, file } = this.pair.firstToExpire
-      const leftMs = this.expiresAtMs - nowMs
-      const isDue = expiresSoon(certificate.validFromDate.getTime(), this.expiresAtMs, nowMs)
-      if (!isDue || nowMs < this.#remindAtMs) return Effect.void
-      this.#remindAtMs = nowMs + (leftMs > 0 ? Math.min(leftMs, dayMs) : dayMs)
-      const [name, remedy] = certificate === this.pair.leaf
-        ? ["the TLS certificate", `renew ${file}`]
-        : [`the TLS certificate of the CA ${oneLine(certificate.subject)}`, `replace it in ${file}`]
-      const rest = `on ${certificate.validToDate.toISOString()}: ${remedy}`
-      return leftMs > 0 ? Effect.logWarning(`${name} expires ${rest}`) : Effect.logError(`${name} expired ${rest}`)
-    })
+    return Effect.flatMap(
+      Clock.currentTimeMillis,
+      (nowMs) => Effect.forEach(this.pair.all, (one) => this.#remindOf(one, nowMs), { discard: true })
+    )
+  }
+
+  /** Warns daily once a certificate expires soon, and when it has expired. */
+  #remindOf({ certificate, file }: CertificateInFile, nowMs: number): Effect.Effect<void> {
+    const { subject, validFromDate, validToDate } = certificate
+    const isDue = expiresSoon(validFromDate.getTime(), validToDate.getTime(), nowMs)
+    if (!isDue || nowMs < (this.#remindAtMs.get(certificate) ?? 0)) return Effect.void
+    const leftMs = validToDate.getTime() - nowMs
+    this.#remindAtMs.set(certificate, nowMs + (leftMs > 0 ? Math.min(leftMs, dayMs) : dayMs))
+    const [name, remedy] = certificate === this.pair.leaf
+      ? ["the TLS certificate", `renew ${file}`]
+      : [`the TLS certificate of the CA ${oneLine(subject)}`, `replace it in ${file}`]
+    const rest = `on ${validToDate.toISOString()}: ${remedy}`
+    return leftMs > 0 ? Effect.logWarning(`${name} expires ${rest}`) : Effect.logError(`${name} expired ${rest}`)
   }
 }

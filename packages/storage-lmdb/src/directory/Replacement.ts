@@ -46,7 +46,8 @@ export const replace = Effect.fnUntraced(function*(
   const home = resolve(place)
   const directory = join(home, unfinished)
   const giveToOwner = yield* keepOwner(home)
-  yield* started(`the directory ${home} cannot be used`, () => makeDataDirectory(home))
+  // At once, since a second run would take the files of a killed one for root's own.
+  yield* started(`the directory ${home} cannot be used`, () => makeDataDirectory(home).then(giveToOwner))
   const lock = yield* takeDirectory(home)
   yield* Effect.addFinalizer(() => Effect.ignore(started("removing unfinished data", () => remove(directory))))
   yield* started(`no directory can be created in ${home}`, () => makeDirectory(directory))

@@ -3,7 +3,7 @@ import { tokenJson } from "@distkv/client/internal"
 import type { Address, NodeId } from "@distkv/core"
 import { Offline } from "@distkv/core/internal"
 import { LmdbStorage } from "@distkv/storage-lmdb"
-import { leastReserveBytes } from "@distkv/storage-lmdb/internal"
+import { keepOwner, leastReserveBytes } from "@distkv/storage-lmdb/internal"
 import { Keys } from "@distkv/transport-ssh"
 import { Effect, Layer } from "effect"
 import { tokenTable } from "../commands/TokenCommands.ts"
@@ -42,7 +42,8 @@ export const fillDirectory = Effect.fnUntraced(function*(
   next: Effect.Effect<Uint8Array | null, CommandFailed>,
   options: Parameters<typeof Offline.beginFrom>[3] & Pick<RestoreFlags, "pauseQueues">
 ) {
-  const { key } = yield* Effect.mapError(Keys.init(home), asFailure)
+  // New keys outlast a command that is killed, so they get the directory's owner at once.
+  const { key } = yield* Effect.mapError(Effect.scoped(Effect.andThen(keepOwner(home), Keys.init(home))), asFailure)
   const { address, nodeId, raftPort } = first
   const incarnation = yield* Offline.drawIncarnation
   const clusterId = yield* Offline.drawClusterId

@@ -106,7 +106,10 @@ describe("a node's certificate", () => {
   it.live("its end is logged and warned of, even beside a client CA that expired long ago", () =>
     Effect.gen(function*() {
       const dir = yield* temporaryDirectory
-      const [old, current] = [yield* issue({ isAuthority: true, days: [-80, -40] }), yield* issue({ isAuthority: true })]
+      const [old, current] = [
+        yield* issue({ isAuthority: true, days: [-80, -40] }),
+        yield* issue({ isAuthority: true })
+      ]
       const [pair, clientCaFile] = [yield* issue({ days: [-80, 1] }), path.join(dir, "clients.crt")]
       fs.writeFileSync(clientCaFile, old.cert + current.cert)
       const node = yield* listening({ tls: { ...writePair(dir, pair), clientCaFile } })

@@ -143,22 +143,29 @@ describe("a backup", () => {
       assert.match((yield* runCommand(restore, { input })).stdout, /^restored 100 keys/u)
     }), testLimitMs)
 
-  it.live.runIf(process.getuid?.() === 0)("is the directory owner's, even if root's first restore was killed", () =>
-    Effect.gen(function*() {
-      const [home, restored] = [yield* temporaryDirectory, yield* temporaryDirectory]
-      const [file, slow] = [path.join(home, "b"), path.join(home, "slow")]
-      const listFiles = () => fs.readdirSync(restored, { recursive: true, encoding: "utf8" })
-      yield* filled(path.join(home, "n1"), 5, file)
-      fs.chownSync(restored, 12_345, 12_345)
-      execFileSync("mkfifo", [slow])
-      yield* Effect.acquireRelease(Effect.sync(() => fs.openSync(slow, "r+")), (pipe) => Effect.sync(() => fs.closeSync(pipe)))
-      const killed = yield* spawnProgram(["restore", slow, "--data-dir", restored])
-      const hasBegun = Effect.sync(() => listFiles().find((name) => name.endsWith("state.mdb")))
-      yield* eventually("the new state is being made", patience, hasBegun, killed.stderr)
-      yield* Effect.andThen(killed.signal("SIGKILL"), killed.ended)
-      assert.strictEqual((yield* json(["restore", file, "--data-dir", restored])).keys, 5)
-      assert.deepStrictEqual(listFiles().filter((name) => fs.statSync(path.join(restored, name)).uid === 0), [])
-    }), testLimitMs)
+  it.live.runIf(process.getuid?.() === 0)(
+    "is the directory owner's, even if root's first restore was killed",
+    () =>
+      Effect.gen(function*() {
+        const [home, restored] = [yield* temporaryDirectory, yield* temporaryDirectory]
+        const [file, slow] = [path.join(home, "b"), path.join(home, "slow")]
+        const listFiles = () => fs.readdirSync(restored, { recursive: true, encoding: "utf8" })
+        yield* filled(path.join(home, "n1"), 5, file)
+        fs.chownSync(restored, 12_345, 12_345)
+        execFileSync("mkfifo", [slow])
+        yield* Effect.acquireRelease(
+          Effect.sync(() => fs.openSync(slow, "r+")),
+          (pipe) => Effect.sync(() => fs.closeSync(pipe))
+        )
+        const killed = yield* spawnProgram(["restore", slow, "--data-dir", restored])
+        const hasBegun = Effect.sync(() => listFiles().find((name) => name.endsWith("state.mdb")))
+        yield* eventually("the new state is being made", patience, hasBegun, killed.stderr)
+        yield* Effect.andThen(killed.signal("SIGKILL"), killed.ended)
+        assert.strictEqual((yield* json(["restore", file, "--data-dir", restored])).keys, 5)
+        assert.deepStrictEqual(listFiles().filter((name) => fs.statSync(path.join(restored, name)).uid === 0), [])
+      }),
+    testLimitMs
+  )
 
   it.live("keeps a directory to itself for as long as it is being restored there", () =>
     Effect.gen(function*() {

@@ -12,7 +12,14 @@ import type { X509Certificate } from "node:crypto"
 import { resolve } from "node:path"
 import { dayMs, expiresSoon } from "../../access/Expiry.ts"
 import type { TlsFiles } from "../../options/ServerConfig.ts"
-import { type CertificateInFile, type CertificatePair, doubtsAbout, oneLine, pairOf, type TlsContents } from "./CertificatePair.ts"
+import {
+  type CertificateInFile,
+  type CertificatePair,
+  doubtsAbout,
+  oneLine,
+  pairOf,
+  type TlsContents
+} from "./CertificatePair.ts"
 import { CertifiedClients } from "./CertifiedClients.ts"
 
 const pollMs = 500

@@ -25,9 +25,9 @@ jobs:
           git config --global --add safe.directory "$PWD/.git"
           chmod 1777 /tmp
           apt-get -qq update
-          apt-get -qq install --no-install-recommends bubblewrap chromium fonts-dejavu-core iproute2 nginx \
-            openssh-client pkg-config prometheus python3-redis redis-server redis-tools strace systemd \
-            util-linux-extra valgrind
+          apt-get -qq install --no-install-recommends bubblewrap chromium debootstrap fonts-dejavu-core iproute2 \
+            nginx openssh-client pkg-config prometheus python3-redis qemu-system-x86 redis-server redis-tools \
+            strace systemd util-linux-extra valgrind
       - uses: mamba-org/setup-micromamba@v2
       - run: |
           micromamba create -y -p "$RUNNER_TEMP/tools" -c conda-forge docker-compose etcd \
@@ -46,6 +46,16 @@ jobs:
           path: |
             tests/full/record.txt
             tests/*/results
+  # The queue's guest has stand-ins for the base images. The runner's own Docker pulls the real ones.
+  docker:
+    runs-on: ubuntu-latest
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@v4
+      - uses: actions/setup-node@v4
+        with:
+          node-version: 24
+      - run: sudo env "PATH=$PATH" npm run deploy:check -- real-compose real-images
   # A job of its own, so that the packages which the tests install never run beside a token that can push.
   record:
     needs: queue

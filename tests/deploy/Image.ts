@@ -3,7 +3,7 @@ import { readOutput, system } from "@distkv/harness"
 import assert from "node:assert/strict"
 import { cpSync, existsSync, globSync, mkdirSync, readFileSync, realpathSync, symlinkSync } from "node:fs"
 import { basename, dirname, join, matchesGlob } from "node:path"
-import { deployFolder, repository } from "./Run.ts"
+import { deployFolder, repository, version } from "./Run.ts"
 import { enterRoot, type Environment, type User } from "./Sandbox.ts"
 
 export interface Image {
@@ -19,6 +19,8 @@ export interface Image {
 
 /** Both in Node's image and in systemd. */
 export const searchPath = "/usr/local/sbin:/usr/local/bin:/usr/sbin:/usr/bin:/sbin:/bin"
+
+const packScript = join(repository, "scripts/pack.mjs")
 
 const readLines = (context: string, file: string): ReadonlyArray<string> =>
   readFileSync(join(context, file), "utf8").replaceAll("\\\n", "").split("\n")
@@ -118,7 +120,7 @@ export const makeContext = async (directory: string, packed: string | undefined)
   const context = join(directory, "context")
   cpSync(deployFolder, context, { recursive: true, filter: (path) => !/\/(check|packed|secrets)$/.test(path) })
   const target = join(context, "packed")
-  if (packed === undefined) await readOutput([process.execPath, join(repository, "scripts/pack.mjs"), "--to", target])
+  if (packed === undefined) await readOutput([process.execPath, packScript, "--no-parts", "--to", target])
   else cpSync(packed, target, { recursive: true })
   for (const folder of ["service", "run"]) {
     cpSync(target, join(context, folder, "packed"), { recursive: true })
@@ -133,14 +135,13 @@ export const makeContext = async (directory: string, packed: string | undefined)
 export const addStandalone = async (context: string): Promise<void> => {
   const [packed, python] = [join(context, "packed"), join(context, "run", "python")]
   if (globSync("*.tar.gz", { cwd: packed }).length === 0) {
-    await readOutput([process.execPath, join(repository, "scripts/pack.mjs"), "--standalone", "--to", packed])
+    await readOutput([process.execPath, packScript, "--standalone", "--to", packed])
   }
   cpSync(packed, join(python, "packed"), { recursive: true })
   assert(!isInContext(python, "raft/identity.json"), ".dockerignore must leave out the data")
 }
 
 export const buildImage = async (directory: string, context: string, name: string): Promise<Image> => {
-  const { version }: { version: string } = JSON.parse(readFileSync(join(repository, "package.json"), "utf8"))
   const image: Image = {
     tag: `${name}:${version}`,
     root: join(directory, "image"),

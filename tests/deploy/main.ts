@@ -1,8 +1,8 @@
-/** `npm run deploy:check`: checks the files in `deploy` with their real parsers, and runs them as processes. */
+/** `npm run deploy:check`: runs the files in `deploy` as processes, and on a real systemd and Docker. */
 import { atExit, describeError, endAll, hasTool, readOutput } from "@distkv/harness"
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
-import { join } from "node:path"
+import { join, resolve } from "node:path"
 import { endWithUsage, readCommandLine } from "../../scripts/arguments.mjs"
 import { readCompose } from "./Compose.ts"
 import { type ControlPlane, startControlPlane } from "./ControlPlane.ts"
@@ -10,7 +10,8 @@ import type { Site } from "./Deployment.ts"
 import { buildImage, makeContext } from "./Image.ts"
 import { readKubernetes } from "./Kubernetes.ts"
 import { makeNetwork } from "./Network.ts"
-import { step } from "./Run.ts"
+import { listRealChecks } from "./real/Checks.ts"
+import { type Check, once, selection, step } from "./Run.ts"
 import { enter } from "./Sandbox.ts"
 import { checkRedisOnCompose, checkRunOnCompose, checkService } from "./Service.ts"
 import { readSystemd } from "./Systemd.ts"
@@ -18,20 +19,30 @@ import { runTrial } from "./Trial.ts"
 
 const usage = `npm run deploy:check -- [CHECK …] [options]
 
-Checks the files in deploy with their real parsers, and runs three replicas of each as processes. Default: all of
+Checks the files in deploy. It needs Linux, root for the namespaces, and the npm registry. Default: all checks.
+
+  --packed DIRECTORY   use the output of npm run pack, instead of packing again
+  --keep               keep the logs and data, as after a failure
+  --guest DIRECTORY    use the guest that runs there, or create the directory and a guest that stays on
+  --step PATTERN       with --guest, run only the steps that match this regular expression
+
+"processes" stands for these checks, which give the files to their real parsers, and run replicas as processes:
 
   compose kubernetes kubernetes-tls service service-volumes run-compose run-bucket run-volumes run-python
   redis-compose systemd
 
-  --packed DIRECTORY   use the output of npm run pack, instead of packing again
-  --keep               keep the logs and data, as after a failure
-
-It needs Linux, root for the namespaces, the npm registry, and these programs, but no container engine:
+They need these programs, with DIR/bin first in PATH:
 
   apt-get install bubblewrap curl iproute2 openssl python3-redis systemd
   micromamba create -p DIR -c conda-forge docker-compose etcd kubernetes-client=1.34 kubernetes-server=1.34 minio-server
 
-Put DIR/bin first in PATH.`
+"real" stands for these, which run in an emulated guest. The first two use this machine's Docker instead, if it runs:
+
+  real-compose real-images real-systemd real-power-cut
+
+The guest needs Debian on x64, the git history, and these programs:
+
+  apt-get install debootstrap e2fsprogs qemu-system-x86`
 
 interface Platform {
   readonly programs: ReadonlyArray<string>
@@ -78,10 +89,27 @@ const platforms = new Map<string, Platform>([
 
 const refuse = (mistake: string): never => endWithUsage(usage, mistake)
 
-const checkAll = async (directory: string, chosen: ReadonlyMap<string, Platform>, packed?: string): Promise<void> => {
-  console.log("image")
-  const context = await step("the package is packed", () => makeContext(directory, packed))
-  const image = await step("the steps of the Dockerfile succeed", () => buildImage(directory, context, "distkv"))
+const { positionals, values } = readCommandLine(usage, {
+  guest: { type: "string" },
+  keep: { type: "boolean" },
+  packed: { type: "string" },
+  step: { type: "string" }
+})
+
+const getDirectory = once(() => {
+  const directory = mkdtempSync(join(tmpdir(), "distkv-deploy-"))
+  atExit(() => {
+    if (values.keep || process.exitCode === 1) console.log(`the logs are in ${directory}`)
+    else rmSync(directory, { recursive: true, force: true })
+  })
+  return directory
+})
+
+const getContext = once(() => step("the package is packed", () => makeContext(getDirectory(), values.packed)))
+
+const getSite = once(async (): Promise<Omit<Site, "directory">> => {
+  const context = await getContext()
+  const image = await step("the steps of the Dockerfile succeed", () => buildImage(getDirectory(), context, "distkv"))
   const network = makeNetwork(3)
   const sandbox = { ...image, namespace: network.hub, hostname: "secret", mounts: [] }
   const makeSecret = (): Promise<string> => readOutput(enter(sandbox, [...image.entrypoint, "secret"]))
@@ -89,39 +117,42 @@ const checkAll = async (directory: string, chosen: ReadonlyMap<string, Platform>
     "the image makes secrets",
     async () => ({ secret: await makeSecret(), "operator-token": await makeSecret() })
   )
-  for (const [name, { check }] of chosen) {
-    console.log(name)
-    mkdirSync(join(directory, name))
-    await check({ directory: join(directory, name), context, image, network, secrets })
-  }
-}
+  return { context, image, network, secrets }
+})
 
-const { positionals, values } = readCommandLine(usage, { keep: { type: "boolean" }, packed: { type: "string" } })
-const chosen = positionals.length === 0
-  ? platforms
-  : new Map(positionals.map((name) => [name, platforms.get(name) ?? refuse(`there is no check ${name}`)]))
-const needed = new Set([
-  "bwrap",
-  "ip",
-  "npm",
-  "nsenter",
-  "setpriv",
-  "unshare",
-  ...[...chosen.values()].flatMap(({ programs }) => programs)
-])
+const asProcesses = (name: string, { check, programs }: Platform): Check => ({
+  programs: ["bwrap", "ip", "npm", "nsenter", "setpriv", "unshare", ...programs],
+  run: async () => {
+    const directory = join(getDirectory(), name)
+    mkdirSync(directory)
+    await check({ ...await getSite(), directory })
+  }
+})
+
+const processes = Array.from(platforms, ([name, platform]) => [name, asProcesses(name, platform)] as const)
+const real = listRealChecks(getDirectory, getContext, values.guest === undefined ? undefined : resolve(values.guest))
+const checks = new Map([...processes, ...real])
+const groups = new Map(Object.entries({ processes, real }))
+const chosen = positionals.length === 0 ? checks : new Map(
+  positionals.flatMap((name) =>
+    groups.get(name) ?? [[name, checks.get(name) ?? refuse(`there is no check ${name}`)] as const]
+  )
+)
+const needed = new Set([...chosen.values()].flatMap(({ programs }) => programs))
 const missing = [...needed].filter((program) => !hasTool(program))
 if (missing.length > 0) refuse(`these programs are missing: ${missing.join(", ")}`)
 if (process.getuid?.() !== 0) refuse("only root can create the namespaces")
+if (values.step !== undefined && values.guest === undefined) refuse("--step needs --guest")
 
 // The replicas run as other users, and must be able to read the image.
 process.umask(0o022)
-const directory = mkdtempSync(join(tmpdir(), "distkv-deploy-"))
-atExit(() => {
-  if (values.keep || process.exitCode === 1) console.log(`the logs are in ${directory}`)
-  else rmSync(directory, { recursive: true, force: true })
-})
 try {
-  await checkAll(directory, chosen, values.packed)
+  if (values.step !== undefined) selection.pattern = new RegExp(values.step)
+  for (const [name, { run }] of chosen) {
+    console.log(name)
+    await run()
+  }
+  if (values.step !== undefined && selection.matches === 0) refuse(`no step matches ${values.step}`)
 } catch (error) {
   console.error(describeError(error))
   process.exitCode = 1

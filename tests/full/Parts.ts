@@ -181,7 +181,9 @@ export const parts: ReadonlyArray<Part> = [
   makePart("toolchains", `toolchains --only ${otherToolchains.join()}`, "idle", "redis-cli"),
   makePart("own-layers", `toolchains --only ${Object.keys(ownLayers).join()}`, "idle"),
   makePart("site", "docs"),
-  makePart("deploy", "deploy:check", "root", "idle", "docker-compose", "kube-apiserver", "minio")
+  makePart("deploy-processes", "deploy:check processes", "root", "idle", "docker-compose", "kube-apiserver", "minio"),
+  // Its checks share one part, because each part would pack the program and make the guest's disk again.
+  { ...makePart("deploy-real", "deploy:check real", "root", "debootstrap", "qemu-system-x86_64"), minutes: 45 }
 ]
 
 if (new Set(parts.map(({ name }) => name)).size < parts.length) throw new Error("two parts have the same name")

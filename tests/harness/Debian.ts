@@ -15,7 +15,7 @@ export interface Packages {
 }
 
 /** The mirror that this machine's apt uses. */
-const findMirror = async (): Promise<string> => {
+export const findMirror = async (): Promise<string> => {
   const targets = await readOutput(["apt-get", "indextargets", "--format", "$(REPO_URI)", "Label: Debian"])
   const [mirror = ""] = targets.split("\n")
   if (mirror === "") throw new Violation("apt knows no mirror of Debian: use Debian, and run apt-get update")

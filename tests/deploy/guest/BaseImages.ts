@@ -1,0 +1,63 @@
+/** Stand-ins for Docker's base images. The guest has no network, so they already hold what a build would download. */
+import { readOutput, system } from "@distkv/harness"
+import { chmodSync, cpSync, mkdirSync, readFileSync, realpathSync, rmSync } from "node:fs"
+import { join } from "node:path"
+import { searchPath } from "../Image.ts"
+import { version } from "../Run.ts"
+import { copyTree, installWithNpm, writeFiles } from "./Files.ts"
+import { makeImageSystem } from "./Systems.ts"
+
+/** The layer already has the result of the global installation. */
+const npmScript = `#!/bin/sh
+[ "$1 $2" = "install --global" ] || exec node /usr/local/lib/node_modules/npm/bin/npm-cli.js "$@"`
+
+const addNode = async (layer: string, debian: string, installed: string): Promise<void> => {
+  const npm = join(realpathSync(system("sh", "-c", "command -v npm").trim()), "../..")
+  await copyTree(installed, join(layer, "usr/local"))
+  cpSync(npm, join(layer, "usr/local/lib/node_modules/npm"), {
+    recursive: true,
+    filter: (path) => !["docs", "man", "npmrc"].some((name) => path === join(npm, name))
+  })
+  writeFiles(layer, {
+    "usr/local/bin/npm": npmScript,
+    // The registry's address is only the key of the cache.
+    "usr/local/etc/npmrc": `offline=true\naudit=false\nregistry=${system("npm", "config", "get", "registry")}`,
+    "etc/passwd": `${readFileSync(join(debian, "etc/passwd"), "utf8")}node:x:1000:1000::/home/node:/bin/bash`
+  })
+  system("install", "--directory", "--owner=1000", "--group=1000", join(layer, "home/node"))
+}
+
+/** Fills the caches that the Dockerfiles of the example services name. */
+const addNpmCaches = async (layer: string, scratch: string, context: string): Promise<void> => {
+  const promises = join(context, "packed", `distkv-promises-${version}.tgz`)
+  await installWithNpm(join(scratch, "service"), "--cache", join(layer, "tmp/install/cache"), "express@5", promises)
+  await copyTree(join(context, "run/shop"), join(scratch, "shop"))
+  await installWithNpm(join(scratch, "shop"), "--cache", join(layer, "tmp/cache"))
+  chmodSync(join(layer, "tmp"), 0o1777)
+}
+
+/** Writes the archive for `docker load`. The folder `installed` is a `/usr/local` with Node and distkv. */
+export const makeBaseImages = async (archive: string, context: string, installed: string): Promise<void> => {
+  const scratch = `${archive}.parts`
+  const [debian, node, contents] = [await makeImageSystem(), join(scratch, "node"), join(scratch, "contents")]
+  await addNode(node, debian, installed)
+  await addNpmCaches(node, scratch, context)
+  mkdirSync(contents)
+  const hashes: Array<string> = []
+  for (const [name, layer] of Object.entries({ debian, node })) {
+    const file = join(contents, `${name}.tar`)
+    await readOutput(["tar", "-C", layer, "--numeric-owner", "-cf", file, "."])
+    hashes.push(`sha256:${(await readOutput(["sha256sum", file])).slice(0, 64)}`)
+    const config = { Env: [`PATH=${searchPath}`] }
+    const image = { architecture: "amd64", os: "linux", config, rootfs: { type: "layers", diff_ids: hashes } }
+    writeFiles(contents, { [`${name}.json`]: JSON.stringify(image) })
+  }
+  const nodeTag = `node:${Number.parseInt(process.versions.node, 10)}-slim`
+  const manifest = [
+    { RepoTags: ["debian:12-slim"], Config: "debian.json", Layers: ["debian.tar"] },
+    { RepoTags: [nodeTag], Config: "node.json", Layers: ["debian.tar", "node.tar"] }
+  ]
+  writeFiles(contents, { "manifest.json": JSON.stringify(manifest) })
+  await readOutput(["tar", "-C", contents, "-cf", archive, "."])
+  rmSync(scratch, { recursive: true })
+}

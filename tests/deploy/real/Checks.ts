@@ -1,0 +1,63 @@
+/** The checks on a real systemd and Docker, and the machines that they get. */
+import { programIn, system } from "@distkv/harness"
+import { cpSync, mkdirSync } from "node:fs"
+import { join } from "node:path"
+import { makeDisk } from "../guest/Disk.ts"
+import { writeFiles } from "../guest/Files.ts"
+import { Guest } from "../guest/Guest.ts"
+import { addStandalone } from "../Image.ts"
+import { type Check, once, repository, step } from "../Run.ts"
+import { checkComposeServers } from "./ComposeServers.ts"
+import { checkImages } from "./Images.ts"
+import { hasLocalDocker, useLocalDocker } from "./LocalDocker.ts"
+import type { Machine } from "./Machine.ts"
+import { checkPowerCut } from "./PowerCut.ts"
+import { checkUnit } from "./Unit.ts"
+
+const completeContext = async (context: string): Promise<string> => {
+  await addStandalone(context)
+  cpSync(join(import.meta.dirname, "programs"), join(context, "programs"), { recursive: true })
+  for (const folder of ["secrets", "run/secrets"]) mkdirSync(join(context, folder), { mode: 0o700 })
+  for (const file of ["secrets/secret", "secrets/operator-token", "run/secrets/secret"]) {
+    writeFiles(context, { [file]: system(process.execPath, programIn(repository), "secret").trim() })
+  }
+  return context
+}
+
+/** The guest in `lastingGuest` stays on after the run, and is used even if this machine has Docker. */
+export const listRealChecks = (
+  getDirectory: () => string,
+  getContext: () => Promise<string>,
+  lastingGuest: string | undefined
+): ReadonlyArray<readonly [string, Check]> => {
+  const getFiles = once(async () => completeContext(await getContext()))
+  const getGuest = once(async () => {
+    const directory = lastingGuest ?? join(getDirectory(), "guest")
+    const guest = new Guest(directory, { staysOn: lastingGuest !== undefined })
+    if (guest.isOn()) return guest
+    // This fails for an existing directory, whose files could be the user's.
+    mkdirSync(directory, { mode: 0o700 })
+    const context = await getFiles()
+    await step("the guest's disk is made", () => makeDisk(directory, context))
+    await step("the guest boots", () => guest.boot())
+    return guest
+  })
+  const getGuestWithImages = once(async () => {
+    const guest = await getGuest()
+    const load = "docker image inspect debian:12-slim > /dev/null || docker load --input /root/base-images.tar"
+    await step("the guest's Docker has the base images", () => guest.run(load))
+    return guest
+  })
+  const isLocal = lastingGuest === undefined && hasLocalDocker()
+  const getDocker: () => Promise<Machine> = isLocal
+    ? once(async () => useLocalDocker(await getFiles()))
+    : getGuestWithImages
+  const forGuest = ["apt-get", "debootstrap", "mke2fs", "npm", "qemu-system-x86_64", "unshare"]
+  const forDocker = isLocal ? ["curl", "npm", "setpriv"] : forGuest
+  return [
+    ["real-systemd", { programs: forGuest, run: async () => checkUnit(await getGuest()) }],
+    ["real-compose", { programs: forDocker, run: async () => checkComposeServers(await getDocker()) }],
+    ["real-images", { programs: forDocker, run: async () => checkImages(await getDocker()) }],
+    ["real-power-cut", { programs: forGuest, run: async () => checkPowerCut(await getGuestWithImages()) }]
+  ]
+}

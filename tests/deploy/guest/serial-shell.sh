@@ -13,7 +13,8 @@ while read -r id script; do
   {
     bash -e -c "$(base64 -d <<< "$script")" < /dev/null 2> "/run/$id" | label "$id out"
     status=${PIPESTATUS[0]}
-    label "$id err" < "/run/$id"
+    # From a file, bash's read would first return what it has buffered from the serial port.
+    awk -v id="$id" '{ print id, "err", $0 }' "/run/$id"
     echo "$id end $status"
   } &
 done

@@ -5,6 +5,8 @@ set -euo pipefail
 if [ ! -e /sys/class/net/machines ]; then
   ip link add machines up type bridge
   ip address add 10.79.0.254/24 dev machines
+  # The guest's Docker makes it drop all other packets that cross a bridge.
+  iptables -A FORWARD -i machines -o machines -j ACCEPT
   ssh-keygen -q -t ed25519 -N "" -f /root/.ssh/id_ed25519
   echo "kv? $(< /etc/ssh/ssh_host_ed25519_key.pub)" > /root/.ssh/known_hosts
   for n in 1 2 3; do
@@ -13,6 +15,7 @@ if [ ! -e /sys/class/net/machines ]; then
     ip link add kv$n up master machines type veth peer name eth0 netns kv$n
     ip -n kv$n address add 10.79.0.$n/24 dev eth0
     ip -n kv$n link set eth0 up
+    ip -n kv$n link set lo up
   done
 fi
 

@@ -35,7 +35,7 @@ export const withComposeServers = async (
     await repeatableStep("the manual's commands start three servers, which have the dashboard", async () => {
       await servers.run(start)
       await awaitVoters(servers)
-      assert.match(await servers.run(servers.reach("kv1", "curl -fsSL -m 30 -H 'Accept: text/html'", "/")), /<html/)
+      await servers.run(`${servers.reach("kv1", "curl -fsSL -m 30 -H 'Accept: text/html'", "/")} | grep -c '<html'`)
     })
     await check(servers)
     await repeatableStep("Compose removes the servers", () => servers.run("docker compose down --volumes"))

@@ -6,8 +6,8 @@ export interface Machine {
   readonly run: (script: string) => Promise<string>
 }
 
-/** The time limit of a script. The guest is many times slower than this machine. */
-export const scriptLimitMs: number = 20 * 60_000
+/** The time limit of a script. On a busy machine, a second of the guest can take most of a minute. */
+export const scriptLimitMs: number = 60 * 60_000
 
 /** Makes one word for the shell. */
 export const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`

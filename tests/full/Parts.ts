@@ -1,4 +1,4 @@
-/** The parts of the queue. Each should take about ten minutes, except for the soaks. */
+/** The parts of the queue. Each should take about ten minutes, except for the soaks and the emulated ones. */
 import { releases, repository, system } from "@distkv/harness"
 import { readFileSync } from "node:fs"
 import { basename, join } from "node:path"
@@ -158,6 +158,12 @@ const simulations = Object.entries({ failovers: 200, replicas: 100, deployments:
 
 const otherToolchains = [...toolchains.keys()].filter((name) => !(name in ownLayers))
 
+const realDeployments = Object.entries({ "systemd": 60, "compose": 60, "images": 40, "power-cut": 25 })
+  .map(([name, minutes]): Part => ({
+    ...makePart(`deploy-real-${name}`, `deploy:check real-${name}`, "root", "debootstrap", "qemu-system-x86_64"),
+    minutes
+  }))
+
 export const parts: ReadonlyArray<Part> = [
   ...extendedTests,
   makePart("extended-misuse", `test --full ${misuse}`, "idle"),
@@ -182,8 +188,7 @@ export const parts: ReadonlyArray<Part> = [
   makePart("own-layers", `toolchains --only ${Object.keys(ownLayers).join()}`, "idle"),
   makePart("site", "docs"),
   makePart("deploy-processes", "deploy:check processes", "root", "idle", "docker-compose", "kube-apiserver", "minio"),
-  // Its checks share one part, because each part would pack the program and make the guest's disk again.
-  { ...makePart("deploy-real", "deploy:check real", "root", "debootstrap", "qemu-system-x86_64"), minutes: 45 }
+  ...realDeployments
 ]
 
 if (new Set(parts.map(({ name }) => name)).size < parts.length) throw new Error("two parts have the same name")

@@ -1,4 +1,4 @@
-/** Makes the guest's disk, which has the build's context in `/root/deploy`. */
+/** Makes the guest's disk, which has the build's context in `~/deploy`. */
 import { readOutput } from "@distkv/harness"
 import { cpSync, readFileSync, realpathSync, rmSync, symlinkSync } from "node:fs"
 import { join } from "node:path"

@@ -4,7 +4,7 @@
 exec <> /dev/ttyS1 >&0
 stty raw -echo 115200
 export HOME=/root
-cd /root/deploy || exit
+cd ~/deploy || exit
 
 label() { while IFS= read -r line || [ -n "$line" ]; do echo "$1 $line"; done; }
 

@@ -7,8 +7,8 @@ if [ ! -e /sys/class/net/machines ]; then
   ip address add 10.79.0.254/24 dev machines
   # The guest's Docker makes it drop all other packets that cross a bridge.
   iptables -A FORWARD -i machines -o machines -j ACCEPT
-  ssh-keygen -q -t ed25519 -N "" -f /root/.ssh/id_ed25519
-  echo "kv? $(< /etc/ssh/ssh_host_ed25519_key.pub)" > /root/.ssh/known_hosts
+  ssh-keygen -q -t ed25519 -N "" -f ~/.ssh/id_ed25519
+  echo "kv? $(< /etc/ssh/ssh_host_ed25519_key.pub)" > ~/.ssh/known_hosts
   for n in 1 2 3; do
     echo "10.79.0.$n kv$n" >> /etc/hosts
     ip netns add kv$n
@@ -26,12 +26,12 @@ for name in kv1 kv2 kv3; do
   mkdir -p $root/{local,usr/lib,var/log/journal}
   cp -a /etc /bin /sbin /lib /lib64 $root
   cp /usr/lib/os-release $root/usr/lib
-  install -D -m 600 /root/.ssh/id_ed25519.pub $root/root/.ssh/authorized_keys
+  install -D -m 600 ~/.ssh/id_ed25519.pub "$root$HOME"/.ssh/authorized_keys
   echo $name > $root/etc/hostname
   systemd-id128 new > $root/etc/machine-id
   rm $root/etc/systemd/system/*.wants/{docker,serial-shell}.*
   systemd-run --quiet --collect --unit $name -p Type=notify -p Delegate=yes -p KillMode=mixed \
     systemd-nspawn --boot --keep-unit --register=no --notify-ready=yes --directory $root \
     --network-namespace-path /run/netns/$name --bind-ro /usr --bind $root/local:/usr/local \
-    --bind-ro /opt --bind-ro /root/deploy
+    --bind-ro /opt --bind-ro ~/deploy
 done

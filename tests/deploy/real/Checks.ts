@@ -44,7 +44,7 @@ export const listRealChecks = (
   })
   const getGuestWithImages = once(async () => {
     const guest = await getGuest()
-    const load = "docker image inspect debian:12-slim > /dev/null || docker load --input /root/base-images.tar"
+    const load = "docker image inspect debian:12-slim > /dev/null || docker load --input ~/base-images.tar"
     await step("the guest's Docker has the base images", () => guest.run(load))
     return guest
   })

@@ -12,7 +12,7 @@ export const scriptLimitMs: number = 60 * 60_000
 /** Makes one word for the shell. */
 export const quote = (text: string): string => `'${text.replaceAll("'", `'\\''`)}'`
 
-/** A script that repeats a command until it succeeds. It counts the machine's own seconds, which are slow in the guest. */
+/** A script that repeats a command until it succeeds. Its time limit follows the machine's own clock. */
 export const repeatUntil = (command: string): string =>
   `SECONDS=0; until ${command}; do [ $SECONDS -lt 120 ]; sleep 1; done`
 

@@ -1,4 +1,4 @@
-/** Writes to the three servers of Compose. It prints each acknowledged key, and adds it to a file that it never syncs. */
+/** Writes to the servers of Compose. It prints each acknowledged key, and adds it to a file that it never syncs. */
 import { appendFileSync, readFileSync } from "node:fs"
 
 const [prefix = ""] = process.argv.slice(2)

@@ -38,8 +38,11 @@ export const readStatus = async (servers: Servers, name: Name): Promise<Status> 
   JSON.parse(await servers.run(get(servers, name, "/v1/cluster")))
 
 export const findLeader = async (servers: Servers): Promise<Name> => {
-  const { leader } = await readStatus(servers, "kv1")
-  return names.find((name) => leader?.startsWith(name)) ?? assert.fail(`the leader is ${leader}`)
+  for (const name of names) {
+    const { leader, nodeId } = await readStatus(servers, name)
+    if (leader === nodeId) return name
+  }
+  return assert.fail("no server is the leader")
 }
 
 /** Waits until exactly the three servers are the voters of one cluster, and returns its id and theirs. */
@@ -50,7 +53,7 @@ export const awaitVoters = async (servers: Servers): Promise<{ cluster: string; 
     const views = all.map(({ clusterId, members }) =>
       [clusterId, ...members.filter(({ standing }) => standing === "voter").map(({ id }) => id).sort()].join()
     )
-    if (views.every((view) => view === [cluster, ...nodes].join())) return { cluster, nodes }
+    if (views.every((view) => view === [cluster, ...nodes.toSorted()].join())) return { cluster, nodes }
     assert(tries < 60, `${nodes.join()} have not become the voters: ${JSON.stringify(all)}`)
     await servers.run("sleep 2")
   }

@@ -21,7 +21,7 @@ ENV DISTKV_LIMITS_HISTORY_BYTES=8MiB
 
 USER 1000:1000
 
-# The service, and SSH for its replicas. Redis' port stays on loopback.
+# The service, and SSH for its replicas. The Redis port stays on loopback.
 EXPOSE 3000 12000
 
 # distkv passes the stop signal on to the program below npm, so the container needs no init.

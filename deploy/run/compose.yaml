@@ -18,6 +18,7 @@ x-replica: &replica
       # One name for all replicas.
       aliases: [shop-peers]
   # The service starts only once its Redis answers, so its own check covers both.
+  # An image without Node, such as that of python/Dockerfile, needs another command here.
   healthcheck:
     test: [CMD, node, --eval, "fetch('http://127.0.0.1:3000/readyz').then(({ ok }) => process.exit(ok ? 0 : 1))"]
     interval: 5s

@@ -18,7 +18,8 @@ const minWindow = 16
 /** The window is the number of answers within this share of a call's timeout, and within these bounds. */
 const horizonShare = 0.4
 const horizonMs = { min: 2000, max: 15_000 }
-const maxUsualWaitMs = 1000
+/** A longer usual wait shows slow disks or links. In an overload it includes a queue, so it must be longer still. */
+const maxUsualWaitMs = { calm: 1000, shedding: 3000 }
 /** No answer for this share of the timeout is an outage. */
 const outageShare = 0.7
 
@@ -48,6 +49,8 @@ export class SendWindow<L extends Probed> {
   #movedAt = 0
   /** The last sweep that has found an answer, or no call under way. */
   #servedAt = 0
+  /** True if the last sent call that ended was not served. It may still be in the leader's queue, and makes no room. */
+  #hasLastFailed = false
 
   /** False if the call must wait. */
   enter(call: Pending<L>): boolean {
@@ -63,7 +66,10 @@ export class SendWindow<L extends Probed> {
 
   leave(call: Pending<L>): void {
     if (call.awaitsWindow) this.#waiting.delete(call)
-    else this.#unanswered--
+    else {
+      this.#unanswered--
+      this.#hasLastFailed = !call.wasServed
+    }
     if (this.#unanswered === 0 && this.#waiting.size === 0) this.isClosed = false
     if (!call.wasServed) return
     this.#served++
@@ -75,8 +81,11 @@ export class SendWindow<L extends Probed> {
     const usualWaitMs = this.#backlog?.usualWaitMs ?? Infinity
     const last = this.#marks.at(-1)
     if (last === undefined || last.unanswered === 0 || this.#served > last.served) this.#servedAt = now
-    const isOutage = !hasLeader || now - this.#servedAt > outageShare * this.#timeoutMs
-    const size = !isOutage && usualWaitMs < maxUsualWaitMs ? this.#measure(now) : Infinity
+    const isShedding = this.#backlog?.isShedding(now, this.#timeoutMs) === true
+    // In an overload, answers also stop if the leader's queue is longer than the timeout. More calls would keep it so.
+    const isOutage = !hasLeader || (!isShedding && now - this.#servedAt > outageShare * this.#timeoutMs)
+    const isSlow = usualWaitMs >= maxUsualWaitMs[isShedding ? "shedding" : "calm"]
+    const size = isOutage || isSlow ? Infinity : isShedding && this.#hasLastFailed ? minWindow : this.#measure(now)
     const sweep = ++this.#sweeps
     let leaving = -1
     for (const [call, startedIn] of this.#waiting) {

@@ -209,3 +209,15 @@ it("a txn that only deletes is never shed", () => {
   const groups = txns.map((txn) => findLoadGroup({ name: "txn", args: [txn], options: undefined }))
   assert.deepStrictEqual(groups, [undefined, "txn", "getMany"])
 })
+
+// fails-with: standing-queue-removes-the-window, timeouts-open-the-window
+it("the window still applies in an overload that follows a standing queue, when the leader slows down", () => {
+  const traffic = Object.assign(new Traffic(), { servedPerStep: 4 })
+  traffic.run(10, 440)
+  traffic.run(6000, 4)
+  traffic.run(6000, 12)
+  traffic.servedPerStep = 1
+  traffic.run(12_000, 12)
+  assert.hasAllKeys(traffic.run(5000, 12), ["ok", "Overloaded"])
+  assert.isBelow(traffic.queue.length * stepMs, 3000)
+})

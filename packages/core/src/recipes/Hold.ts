@@ -12,7 +12,15 @@ import type { Terms } from "./Arguments.ts"
 import type { Queued } from "./Contenders.ts"
 import { enterWithGrant } from "./Entering.ts"
 import { grantLease } from "./leases/LockLease.ts"
-import { keepRenewing, nextRenewal, renew, renewalTimings, type RenewedLease, trustedUntil } from "./leases/Renewal.ts"
+import {
+  keepRenewing,
+  nextRenewal,
+  overlapSlowRenewals,
+  renew,
+  renewalTimings,
+  type RenewedLease,
+  trustedUntil
+} from "./leases/Renewal.ts"
 import { locksPrefix } from "./LockList.ts"
 import {
   type Claim,
@@ -135,6 +143,7 @@ export const hold = Effect.fnUntraced(function*(
   const safeUntil = () => trustedUntil(lease, timing)
   const heldAt = yield* now
   yield* monitor(() => overdue(safeUntil))
+  yield* monitor(() => overlapSlowRenewals(kv, lease, timing))
   yield* monitor(() => queues.removal(claim, own, heldAt + unwatched))
   // A blocked event loop also blocks the timer, so the clock is read before and after the body.
   const inTime = Effect.flatMap(now, (at) => at < safeUntil() ? Effect.void : toLockLost(claim, lease, "overdue"))

@@ -85,3 +85,26 @@ export const keepRenewing = (
     Effect.andThen(onRenewal),
     Effect.forever
   )
+
+/**
+ * Runs beside `keepRenewing`, and sends the keep-alives that fall due while that waits for a slow answer. Otherwise the
+ * times of two answers in a row would have to fit into `trustFor`. Their errors are left to `keepRenewing`, which meets
+ * and reports the same ones.
+ */
+export const overlapSlowRenewals = Effect.fnUntraced(function*(
+  store: Renewer,
+  lease: RenewedLease,
+  timing: RenewalTiming
+): Effect.fn.Return<never> {
+  const interval = lease.ttl * timing.renewAfter
+  const timeout = Math.min(maxCallMs, Math.ceil(lease.ttl * timing.trustFor - interval))
+  while (true) {
+    yield* sleepUntil(() => nextRenewal(lease, timing) + interval)
+    const at = yield* now
+    if (at < trustedUntil(lease, timing)) {
+      const note = (): void => void (lease.renewedAt = Math.max(lease.renewedAt, at))
+      yield* Effect.forkChild(Effect.ignore(Effect.map(store.leases.keepAlive(lease.id, { timeout }), note)))
+    }
+    yield* sleepUntil(() => at + interval)
+  }
+})

@@ -4,7 +4,7 @@
  *
  * Invariants:
  *
- * - Contenders wait here only if the process's timers are late. A slow disk or link alone holds none back.
+ * - Contenders wait here only if the process's timers are late. A slow disk or link, or an outage, holds none back.
  * - They enter in the order of their calls.
  * - One turn of the event loop admits or refuses only a portion of those that wait.
  */
@@ -24,6 +24,10 @@ const busyMs = 1000
  * seconds however few are under way, so each further millisecond makes room for some contenders.
  */
 const blockedTurn = { minMs: 100, roomPerMs: 3 }
+/** If no contender has entered for this long, the store is unavailable, and each must learn why. */
+const outageMs = 2500
+/** With a shorter timeout, a contender has no time to wait, and shedding begins early enough. */
+const minTimeoutMs = 2000
 const minPortion = 64
 /** A contender is refused once it has waited for this share of its timeout. */
 const maxWaitShare = { usual: 3 / 4, shedding: 1 / 4 }
@@ -45,13 +49,14 @@ export const awaitDecision = (entrant: Entrant): Effect.Effect<void> =>
 
 export class EntryWindow {
   readonly #backlog: Backlog
-  readonly #waiting = new Set<Waiter>()
+  readonly #waiting = new Set<Entrant>()
   /** The value of `#ended` at each recent sweep. */
   readonly #marks: Array<{ readonly at: number; readonly ended: number }> = []
   #underWay = 0
   #ended = 0
   #size = minWindow
   #busyUntil = -Infinity
+  #enteredAt = 0
   #isSweeping = false
   /** The shortest time between two sweeps since they began. */
   #shortestTurnMs = Infinity
@@ -62,15 +67,17 @@ export class EntryWindow {
 
   /** Admits the contender or queues it. Run the result uninterruptibly, and call `leave` in any case. */
   join(entrant: Entrant): Effect.Effect<unknown> {
-    if (this.#waiting.size === 0 && this.#hasRoom(entrant.since)) this.#decide(entrant, "admitted")
+    if (this.#waiting.size === 0 && this.#hasRoom(entrant, entrant.since)) this.#decide(entrant, "admitted")
     else this.#waiting.add(entrant)
     if (this.#isSweeping || !this.#needsSweeps) return Effect.void
     this.#isSweeping = true
+    this.#enteredAt = entrant.since
     this.#shortestTurnMs = Infinity
     return Effect.forkDetach(this.#sweepAfter(entrant.since))
   }
 
-  leave(entrant: Entrant): void {
+  leave(entrant: Entrant, hasEntered: boolean, at: number): void {
+    if (hasEntered) this.#enteredAt = at
     if (entrant.state === "waiting") this.#waiting.delete(entrant)
     else if (entrant.state === "admitted") {
       this.#underWay--
@@ -82,8 +89,9 @@ export class EntryWindow {
     return this.#waiting.size > 0 || this.#underWay >= minWindow
   }
 
-  #hasRoom(at: number): boolean {
-    return this.#underWay < this.#size || at >= this.#busyUntil
+  #hasRoom({ timeoutMs }: Entrant, at: number): boolean {
+    if (timeoutMs < minTimeoutMs) return true
+    return this.#underWay < this.#size || at >= this.#busyUntil || at - this.#enteredAt > outageMs
   }
 
   #decide(entrant: Entrant, state: "admitted" | "refused"): void {
@@ -126,7 +134,7 @@ export class EntryWindow {
       const { since, timeoutMs } = entrant
       const share = this.#backlog.isShedding(at, timeoutMs) ? maxWaitShare.shedding : maxWaitShare.usual
       if (at - since <= share * timeoutMs) {
-        if (!this.#hasRoom(at)) admissions = 0
+        if (!this.#hasRoom(entrant, at)) admissions = 0
         if (admissions-- > 0) this.#decide(entrant, "admitted")
       } else if (refusals-- > 0) {
         this.#backlog.noteMissedTurn(at, timeoutMs)

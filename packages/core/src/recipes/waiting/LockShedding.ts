@@ -58,7 +58,7 @@ export class LockShedding {
         (number) => number > 0 ? proceed() : this.#refuse(timeoutMs),
         (number, exit) => {
           this.#now = monotonicMs(clock)
-          this.#window.leave(entrant)
+          this.#window.leave(entrant, Exit.isSuccess(exit), this.#now)
           if (number > 0) this.#leave(number, Exit.isSuccess(exit))
           return Effect.void
         }

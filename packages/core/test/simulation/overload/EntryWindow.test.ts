@@ -8,7 +8,10 @@ import { LockShedding } from "../../../src/recipes/waiting/LockShedding.ts"
 const timeoutMs = 5000
 
 /** An answer takes `answerMs` for each of its `steps`, and then `workMs` of the process's time. */
-const startProcess = (costs: { readonly workMs: number; answerMs: number; readonly steps?: number }) => {
+const startProcess = (
+  costs: { readonly workMs: number; answerMs: number; readonly steps?: number },
+  timeout = timeoutMs
+) => {
   const { world } = SimCluster.make({ nodes: 1, seed: 1 })
   const host = world.host("service")
   const shedding = new LockShedding()
@@ -24,7 +27,7 @@ const startProcess = (costs: { readonly workMs: number; answerMs: number; readon
       host.work(costs.workMs)
       seen.underWay--
     })
-    yield* Effect.catch(shedding.admit(timeoutMs, true, () => enter), () => Effect.sync(() => seen.refused++))
+    yield* Effect.catch(shedding.admit(timeout, true, () => enter), () => Effect.sync(() => seen.refused++))
   })
   const start = (count: number): void => {
     for (let i = 0; i < count; i++) calls.push(host.fork(contend(calls.length)))
@@ -38,7 +41,7 @@ const startProcess = (costs: { readonly workMs: number; answerMs: number; readon
   const occupy = (ms = 100) => host.fork(Effect.forever(Effect.delay(Effect.sync(() => host.work(ms)), 1)))
   offer(1, 1000)
   world.run(2000)
-  return { calls, occupy, offer, seen, start, world }
+  return { calls, host, occupy, offer, seen, start, world }
 }
 
 // fails-with: flood-of-locks-enters-at-once, new-lock-passes-the-window
@@ -80,11 +83,30 @@ it.each([250, 400])("a burst over several turns enters although other work block
   assert.isBelow(seen.longestWaitMs, timeoutMs - 6 * ms)
 })
 
+// fails-with: outage-closes-the-entry-window
+it("in an outage, a busy process lets all contenders try", () => {
+  const costs = { workMs: 0, answerMs: 10 }
+  const { calls, occupy, offer, seen, world } = startProcess(costs)
+  costs.answerMs = 4500
+  occupy()
+  offer(2, 3000)
+  world.run(500)
+  assert.strictEqual(seen.entered.length, calls.length)
+})
+
+// fails-with: one-pause-closes-the-entry-window
+it("one pause of the process holds back no contender with a short timeout", () => {
+  const { host, offer, seen } = startProcess({ workMs: 0, answerMs: 300 }, 1000)
+  host.after(200, () => host.work(100))
+  offer(5, 1000)
+  assert.strictEqual(seen.longestWaitMs, 0)
+})
+
 // fails-with: entry-window-refuses-all-at-once, interrupted-lock-keeps-its-room
-it("without answers, waiting contenders are refused in portions and in time, and interrupted ones leave", () => {
+it("behind rare answers, waiting contenders are refused in portions and in time, and interrupted ones leave", () => {
   const costs = { workMs: 0, answerMs: 10 }
   const { calls, occupy, seen, start, world } = startProcess(costs)
-  costs.answerMs = 60_000
+  costs.answerMs = 2000
   occupy()
   start(32)
   world.run(500)
@@ -94,8 +116,11 @@ it("without answers, waiting contenders are refused in portions and in time, and
     world.run(10)
     assert.isAtMost(seen.refused - before, 64)
   }
-  assert.strictEqual(seen.refused, 500)
-  world.run(2000)
+  assert.isAbove(seen.refused, 300)
+  assert.strictEqual(seen.entered.length + seen.refused, calls.length)
+  world.run(5000)
+  start(32)
+  world.run(500)
   start(100)
   for (const call of calls) call.interruptUnsafe()
   world.run(500)

@@ -4,7 +4,7 @@
  *
  * Invariants:
  *
- * - Contenders wait here only if the process's timers are late. A slow disk or link, or an outage, holds none back.
+ * - Contenders wait here only if the process's timers are late. A slow disk or link alone holds none back.
  * - They enter in the order of their calls.
  * - One turn of the event loop admits or refuses only a portion of those that wait.
  */
@@ -91,7 +91,9 @@ export class EntryWindow {
 
   #hasRoom({ timeoutMs }: Entrant, at: number): boolean {
     if (timeoutMs < minTimeoutMs) return true
-    return this.#underWay < this.#size || at >= this.#busyUntil || at - this.#enteredAt > outageMs
+    // Amid a flood, an open window would stall the process, and cause the next election.
+    const isOutage = at - this.#enteredAt > outageMs && !this.#backlog.isShedding(at, timeoutMs)
+    return this.#underWay < this.#size || at >= this.#busyUntil || isOutage
   }
 
   #decide(entrant: Entrant, state: "admitted" | "refused"): void {

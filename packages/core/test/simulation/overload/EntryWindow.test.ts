@@ -128,3 +128,16 @@ it("behind rare answers, waiting contenders are refused in portions and in time,
   start(32)
   assert.lengthOf(seen.entered, 32)
 })
+
+// fails-with: election-lets-the-flood-enter
+it("an outage amid a flood does not let the flood enter", () => {
+  const costs = { workMs: 5, answerMs: 10 }
+  const { occupy, offer, seen } = startProcess(costs)
+  offer(20, 4000)
+  costs.answerMs = 60_000
+  occupy()
+  offer(20, 2000)
+  const before = seen.underWay
+  offer(20, 3000)
+  assert.strictEqual(seen.underWay, before)
+})

@@ -8,6 +8,8 @@ const mostPatienceMs = 1000
 /** A node whose calls were served elsewhere is avoided for this long, doubled with each repetition. */
 const firstAvoidMs = 2000
 const mostAvoidMs = 30_000
+/** A busy leader may serve nothing for this long, as while its writes wait for a checkpoint. */
+const mostPauseMs = 5000
 /** A report is recent enough for a write that cannot be repeated. */
 const recentMs = 500
 /** After a report of no leader, other requests through the same proxy may still wait at that node. */
@@ -48,6 +50,7 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   patienceMs = leastPatienceMs
   #heardAt = -Infinity
   #busyUntil = -Infinity
+  #pausesUntil = -Infinity
   #leaderlessAt = -Infinity
   #overtakenAt = -Infinity
   #avoidUntil = -Infinity
@@ -84,7 +87,13 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   }
 
   noteLoad(hasLongQueue: boolean, now: number): void {
-    if (hasLongQueue && this.hasServed) this.#busyUntil = now + mostPatienceMs
+    if (hasLongQueue && this.hasServed) {
+      this.#busyUntil = now + mostPatienceMs
+      this.#pausesUntil = now + mostPauseMs
+    } else if (hasLongQueue && this.role === "leader" && now < this.#pausesUntil) {
+      // The followers would forward all copies to this node. So it stays busy for as long as it answers probes.
+      this.#busyUntil = Math.max(this.#busyUntil, this.#heardAt + mostPatienceMs)
+    }
     this.hasServed = false
   }
 

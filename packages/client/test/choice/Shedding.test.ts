@@ -221,3 +221,14 @@ it("the window still applies in an overload that follows a standing queue, when 
   assert.hasAllKeys(traffic.run(5000, 12), ["ok", "Overloaded"])
   assert.isBelow(traffic.queue.length * stepMs, 3000)
 })
+
+// fails-with: copies-calls-of-a-pausing-leader
+it("no call is copied to the followers while an overloaded leader pauses its writes, but answers probes", () => {
+  const traffic = new Traffic()
+  traffic.run(6000, 3)
+  traffic.servedPerStep = 0
+  traffic.run(3500, 3)
+  assert.hasAllKeys(traffic.scene.countAttempts(), ["a"])
+  traffic.run(8000, 3)
+  assert.containsAllKeys(traffic.scene.countAttempts(), ["b"])
+})

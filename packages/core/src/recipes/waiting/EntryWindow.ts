@@ -85,6 +85,11 @@ export class EntryWindow {
     }
   }
 
+  /** True if the process is short of CPU time. */
+  isBusy(at: number): boolean {
+    return at < this.#busyUntil
+  }
+
   get #needsSweeps(): boolean {
     return this.#waiting.size > 0 || this.#underWay >= minWindow
   }

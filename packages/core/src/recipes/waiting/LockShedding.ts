@@ -13,6 +13,8 @@ import { awaitDecision, type Entrant, EntryWindow } from "./EntryWindow.ts"
 const waitShare = 1 / 10
 /** The store advises such a pause only if it stays behind. After a shorter one, as in a burst, a retry succeeds. */
 const lastingMs = 1500
+/** A busy process delays a refusal by this much for each other one. Immediate retries would take all its time. */
+const busyMsPerRefusal = 3
 
 /** A flood gets thousands of these, so there is only one. */
 const tooMany = Effect.fail(
@@ -76,7 +78,8 @@ export class LockShedding {
 
   #refuse(timeoutMs: number): Effect.Effect<never, Overloaded> {
     return Effect.suspend(() => {
-      const pause = Effect.sleep(Math.min(timeoutMs, delayRefusals(++this.#refusing)))
+      const busyMs = this.#window.isBusy(this.#now) ? Math.min(timeoutMs / 2, busyMsPerRefusal * this.#refusing) : 0
+      const pause = Effect.sleep(Math.max(busyMs, Math.min(timeoutMs, delayRefusals(++this.#refusing))))
       return Effect.flatMap(Effect.ensuring(pause, this.#endRefusal), () => tooMany)
     })
   }

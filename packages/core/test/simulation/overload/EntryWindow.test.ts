@@ -141,3 +141,17 @@ it("an outage amid a flood does not let the flood enter", () => {
   offer(20, 3000)
   assert.strictEqual(seen.underWay, before)
 })
+
+// fails-with: busy-process-refuses-each-second
+it("a busy process delays thousands of refusals for half of their timeout, so that retries leave it time", () => {
+  const { calls, occupy, offer, start, world } = startProcess({ workMs: 5, answerMs: 10 })
+  offer(20, 4000)
+  occupy()
+  offer(20, 1000)
+  start(3000)
+  const countOpen = (): number => calls.slice(-2000).filter((call) => call.pollUnsafe() === undefined).length
+  world.run(2000)
+  assert.strictEqual(countOpen(), 2000)
+  world.run(1000)
+  assert.strictEqual(countOpen(), 0)
+})

@@ -249,6 +249,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
 
   #send(call: Pending<L>, node: KnownNode<L>, now: number): void {
     if (couldOvertake(call, node)) return void (call.hasQueued = true)
+    if (!this.#shedding.trials.admit(call, node)) return
     if (call.turn?.before != null) { for (const { write } of call.turn.before) write.isFollowed = true }
     // An unsent write moves. Among many attempts, the first stays, since its answer may just take long.
     if (call.kind === "write" && call.attempts.length > 0) call.attempts.pop()!.giveUp()

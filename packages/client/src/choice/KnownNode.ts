@@ -97,6 +97,16 @@ export class KnownNode<L extends Probed> implements StreamCounts {
     this.hasServed = false
   }
 
+  /** True if the node was busy a moment ago, and is now silent or has no leader. */
+  isStalled(now: number): boolean {
+    return now < this.#pausesUntil && this.failure === null && !this.canServe(true, now)
+  }
+
+  /** Another node serves the calls of this stalled one. */
+  noteReplaced(): void {
+    this.#pausesUntil = -Infinity
+  }
+
   /** True if nothing speaks against the node. */
   canServe(needsLeader: boolean, now: number): boolean {
     return this.failure === null && !(needsLeader && this.role === "leaderless") && !this.isSilent(now)

@@ -5,6 +5,7 @@ import type { Probed, Timers } from "./Job.ts"
 import type { KnownNode } from "./KnownNode.ts"
 import type { Pending } from "./Pending.ts"
 import { SendWindow } from "./SendWindow.ts"
+import { Trials } from "./Trials.ts"
 
 /** Under overload, an admitted call waits for about this share of its timeout. */
 const waitShare = 1 / 8
@@ -20,6 +21,7 @@ export const tooLate: Overloaded = new Overloaded({
 
 export class Shedding<L extends Probed> {
   readonly refusals: PacedRefusals
+  readonly trials = new Trials<L>()
   readonly #clock: () => number
   readonly #backlogs = new Map<LoadGroup, Backlog>()
   readonly #reads = new SendWindow<L>()
@@ -52,7 +54,8 @@ export class Shedding<L extends Probed> {
     let hasLongQueue = this.#reads.isClosed || this.#writes.isClosed
     for (const backlog of this.#backlogs.values()) hasLongQueue ||= backlog.isLong(now)
     for (const node of nodes) node.noteLoad(hasLongQueue, now)
-    const hasLeader = nodes.some((node) => node.role !== null && node.canServe(true, now))
+    this.trials.sweep(nodes, now)
+    const hasLeader = this.trials.areUnderWay || nodes.some((node) => node.role !== null && node.canServe(true, now))
     this.#reads.update(now, hasLeader, send)
     this.#writes.update(now, hasLeader, send)
   }

@@ -3,6 +3,7 @@ import { Op, type Txn } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { findLoadGroup, type LoadGroup } from "../../src/calls/Kinds.ts"
 import type { Attempt } from "../../src/calls/Link.ts"
+import { Unreachable } from "../../src/calls/Unreachable.ts"
 import { Scene } from "./Scene.ts"
 
 interface Start {
@@ -231,4 +232,42 @@ it("no call is copied to the followers while an overloaded leader pauses its wri
   assert.hasAllKeys(traffic.scene.countAttempts(), ["a"])
   traffic.run(8000, 3)
   assert.containsAllKeys(traffic.scene.countAttempts(), ["b"])
+})
+
+/** The leader has been silent for two seconds, amid an overload. */
+const stallLeader = (): Traffic => {
+  const traffic = Object.assign(new Traffic(), { servedPerStep: 10 })
+  traffic.run(6000, 30)
+  traffic.servedPerStep = 0
+  traffic.scene.link("a").role = null
+  traffic.run(2000, 30)
+  return traffic
+}
+
+const countCopies = ({ scene }: Traffic): number => scene.link("b").attempts.length + scene.link("c").attempts.length
+
+// fails-with: copies-calls-of-a-stalled-leader, stalled-leader-is-never-replaced
+it("only a few calls go to other nodes while an overloaded leader is silent, until one of them is served", () => {
+  const traffic = stallLeader()
+  assert.isAbove(traffic.queue.length, 500)
+  assert.isBelow(countCopies(traffic), 60)
+  traffic.scene.link("b").attempts.at(-1)!.succeed(null)
+  traffic.run(20, 0)
+  assert.isAbove(countCopies(traffic), 500)
+})
+
+// fails-with: stall-holds-back-renewals
+it("renewals go to another node at once while an overloaded leader is silent", () => {
+  const traffic = stallLeader()
+  const before = countCopies(traffic)
+  for (let i = 0; i < 10; i++) traffic.scene.start("read")
+  assert.strictEqual(countCopies(traffic), before + 10)
+})
+
+// fails-with: takes-a-dead-leader-for-stalled
+it("all calls go to another node once the connection to an overloaded leader is lost", () => {
+  const traffic = stallLeader()
+  traffic.scene.link("a").listener.lost(new Unreachable({ message: "reset" }))
+  traffic.run(20, 0)
+  assert.isAbove(countCopies(traffic), 500)
 })

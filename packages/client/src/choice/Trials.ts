@@ -1,0 +1,39 @@
+/**
+ * Limits the calls that go to other nodes when a node falls silent under this client's load. It is probably just slow,
+ * and the others would forward thousands of copies to it. So single calls find out whether it has been replaced.
+ */
+import type { Probed } from "./Job.ts"
+import type { KnownNode } from "./KnownNode.ts"
+import type { Pending } from "./Pending.ts"
+
+export class Trials<L extends Probed> {
+  #stalled: KnownNode<L> | undefined
+  readonly #calls = new Set<Pending<L>>()
+  #hasRoom = false
+
+  /** True while a node is stalled, and no other has served a trial. */
+  get areUnderWay(): boolean {
+    return this.#stalled !== undefined
+  }
+
+  /** False if the call must not go to this node yet. Renewals and stale reads always may. */
+  admit(call: Pending<L>, node: KnownNode<L>): boolean {
+    if (this.#stalled === undefined || node === this.#stalled) return true
+    if (!call.isWrite && (call.backlog === null || !call.job.needsLeader)) return true
+    if (!this.#hasRoom) return false
+    this.#hasRoom = false
+    this.#calls.add(call)
+    return true
+  }
+
+  /** Each sweep makes room for one trial. */
+  sweep(nodes: ReadonlyArray<KnownNode<L>>, now: number): void {
+    if (this.#stalled?.isStalled(now) === true && [...this.#calls].some((call) => call.wasServed)) {
+      this.#stalled.noteReplaced()
+    }
+    const stalled = nodes.find((node) => node.isStalled(now))
+    if (stalled !== this.#stalled) this.#calls.clear()
+    this.#stalled = stalled
+    this.#hasRoom = true
+  }
+}

@@ -17,7 +17,8 @@ const failureOf = Effect.fnUntraced(function*(
   port: number,
   connectTimeoutMs: number,
   timeoutMs: number,
-  found: (source: string) => void = unexpectedly
+  found: (source: string) => void = unexpectedly,
+  extendForMs: number = 0
 ) {
   const reason = yield* Deferred.make<string>()
   const unexpected = (what: string) => () => void Deferred.doneUnsafe(reason, Effect.succeed(what))
@@ -30,6 +31,7 @@ const failureOf = Effect.fnUntraced(function*(
         purpose: "link",
         connectTimeoutMs,
         timeoutMs,
+        extendForMs,
         verify: () => "no key is trusted",
         events: {
           hello: () => assert.fail("no host was reached"),
@@ -103,6 +105,33 @@ describe("a dial", () => {
       const reason = yield* failureOf(address.port, long, 250, (source) => void found.push(source))
       assert.strictEqual(reason, "it did not answer within 250 ms")
       assert.deepStrictEqual(found, ["127.0.0.1"])
+    }), 30_000)
+
+  // fails-with: gives-up-a-slow-handshake
+  it.live("waits for the whole timeout after each answer of a slow host", () =>
+    Effect.gen(function*() {
+      let answeredAt = Infinity
+      const server = createServer((socket) => {
+        socket.on("error", () => {})
+        setTimeout(() => {
+          answeredAt = performance.now()
+          socket.write("SSH-2.0-x\r\n")
+        }, 500)
+      })
+      const port = yield* Effect.acquireRelease(listenOn(server), () => Effect.sync(() => void server.close()))
+      assert.strictEqual(yield* failureOf(port, long, 4000, () => undefined, long), "it did not answer within 4000 ms")
+      assert.isAbove(performance.now() - answeredAt, 3900)
+    }), 30_000)
+
+  // fails-with: extends-a-handshake-for-ever
+  it.live("to a host that trickles bytes fails in the end", () =>
+    Effect.gen(function*() {
+      const server = createServer((socket) => {
+        const timer = setInterval(() => socket.write("x"), 50)
+        socket.on("error", () => {}).on("close", () => clearInterval(timer))
+      })
+      const port = yield* Effect.acquireRelease(listenOn(server), () => Effect.sync(() => void server.close()))
+      assert.strictEqual(yield* failureOf(port, long, 500, () => undefined, 200), "it did not answer within 500 ms")
     }), 30_000)
 
   it.live("to a host that never stops sending fails", () =>

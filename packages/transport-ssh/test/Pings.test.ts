@@ -28,6 +28,12 @@ it("pings twice within the silence that it has announced, and at once when a lea
   expect(listPings(pings, 1)).toEqual([0, 2, 4, 6, 8, 10, 12])
 })
 
+it("pings as often as before while it announces a slower pace", () => {
+  const pings = afterPing(1)
+  pings.noteSent(0, learnerPace)
+  expect([1, 2].map(() => pings.isDue(0, 1, 1, learnerPace))).toEqual([false, true])
+})
+
 it("pings with every tick until the peer has shown that it knows paces", () => {
   for (const pings of [new Pings(), afterPing()]) expect(listPings(pings, learnerPace)).toHaveLength(13)
 })

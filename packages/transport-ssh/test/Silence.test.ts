@@ -4,6 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { Socket } from "node:net"
 import { vi } from "vitest"
+import { Lane } from "../src/wire/Lane.ts"
 import { connectionOf, makeLinks, memberAt } from "./support/links.ts"
 
 /** A link to a member, with an election timeout of 500 ms and a heartbeat of 100 ms. */
@@ -59,6 +60,25 @@ describe("a silent link", () => {
       assert.isFalse(connection.closed)
       tick(1, 100, 1000)
       assert.isTrue(connection.closed)
+    }))
+
+  // fails-with: starved-node-asks-for-no-patience
+  it.live("is announced by a node that was short of CPU time within ten election timeouts", () =>
+    Effect.gen(function*() {
+      const { receive, send, tick } = yield* makeLink
+      const push = vi.spyOn(Lane.prototype, "push").mockReturnValue()
+      yield* Effect.addFinalizer(() => Effect.sync(() => push.mockRestore()))
+      const listPaces = (ticks: number, graceMs: number): ReadonlyArray<number | undefined> => {
+        push.mockClear()
+        for (let i = 0; i < ticks; i++) {
+          send()
+          receive()
+          tick(1, 100, graceMs)
+        }
+        return push.mock.calls.map(([, body]) => body[0])
+      }
+      const paces = [listPaces(2, 0), listPaces(1, 400), listPaces(49, 0), listPaces(1, 0)]
+      assert.deepStrictEqual(paces, [[1], [3], [], [1]])
     }))
 
   it.live("gets a further ping only if nothing else was sent on it", () =>

@@ -25,6 +25,8 @@ export interface LoginRequest {
   readonly connectTimeoutMs: number
   /** Timeout from the first answer until authentication, in milliseconds. */
   readonly timeoutMs: number
+  /** For this long, each answer restarts `timeoutMs`. A busy process takes a turn of its event loop for each step. */
+  readonly extendForMs?: number
   /** Returns the key that the host presented, if it is trusted or may be introduced, or the reason to reject it. */
   readonly verify: (blob: Buffer) => AuthorizedKey | string
   /** A host has answered at this address, but has not proved its identity yet. */
@@ -100,9 +102,11 @@ export const logIn = (request: LoginRequest, ready: Ready): () => void => {
       request.failed(reason)
     })
   let receivedBytes = 0
+  const extendsUntil = performance.now() + (request.extendForMs ?? 0)
   const count = (chunk: Buffer) => {
     receivedBytes += chunk.length
     if (receivedBytes > maxUnauthenticatedBytes) fail("it sent more data than a handshake needs")
+    else if (!done && performance.now() < extendsUntil) timer.refresh()
   }
   const failAfter = (ms: number) => setTimeout(() => fail(`it did not answer within ${ms} ms`), ms).unref()
   let timer = failAfter(request.connectTimeoutMs)

@@ -122,6 +122,7 @@ export const reach = (parts: Dialling, links: Links, id: NodeId, done: (reached:
     purpose: "link",
     connectTimeoutMs: Math.max(250, parts.settings.electionTimeoutMs),
     timeoutMs: Math.max(2000, 2 * parts.settings.electionTimeoutMs),
+    extendForMs: parts.settings.loginGraceMs,
     verify: (blob) => {
       const key = verifyHost(parts, blob)
       return typeof key === "string" || key.publicKey === member.publicKey

@@ -23,7 +23,7 @@ import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
 import { emitAtOnce } from "./emitAtOnce.ts"
 import { decodeHello, encodeHello, type Hello, pickLatestHello, type Purpose } from "./Hello.ts"
 import { Lane, packetBytes, takesPackets } from "./Lane.ts"
-import { Pings } from "./Pings.ts"
+import { learnerPace, Pings } from "./Pings.ts"
 import { frameKind, type LaneName, largePackets, maxFrameBytes } from "./SshWire.ts"
 
 /** The underlying SSH connection. */
@@ -167,12 +167,13 @@ export class PeerConnection {
   }
 
   /** Called with every tick. Sends a ping if one is due, and nothing is queued. */
-  pingIfIdle(ticks: number, pace: number): void {
+  pingIfIdle(ticks: number, pace: number, isStarved: boolean): void {
     const { socket } = this.end
-    if (!this.pings.isDue(socket.bytesWritten, ticks, pace) || this.lanes.raft.buffered > 0) return
-    this.lanes.raft.push(frameKind.ping, Uint8Array.of(pace))
+    const announced = isStarved ? learnerPace : pace
+    if (!this.pings.isDue(socket.bytesWritten, ticks, pace, announced) || this.lanes.raft.buffered > 0) return
+    this.lanes.raft.push(frameKind.ping, Uint8Array.of(announced))
     this.flush()
-    this.pings.noteSent(socket.bytesWritten, pace)
+    this.pings.noteSent(socket.bytesWritten, announced)
   }
 
   /** Called with every tick. All bytes count, even those of SSH itself, because only the peer can produce them. */

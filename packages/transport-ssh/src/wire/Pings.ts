@@ -4,6 +4,9 @@
  * The body of a ping is one byte, the sender's pace: the election timeouts of silence that its peer is to allow. A side
  * announces each new pace, and pings after two fifths of that time, so Raft's heartbeats come first. Releases up to
  * 0.4.0 send no body, ignore ours, and allow one election timeout; they get a ping after every idle tick.
+ *
+ * A process that is short of CPU time announces the slowest pace, but pings as often as before. One garbage collection
+ * would otherwise cost it its links, and seconds for new handshakes.
  */
 
 export const ticksPerTimeout = 5
@@ -33,15 +36,15 @@ export class Pings {
   }
 
   /** The same for the own side. Call `noteSent` after the ping. */
-  isDue(bytesWritten: number, ticks: number, pace: number): boolean {
+  isDue(bytesWritten: number, ticks: number, pace: number, announced: number = pace): boolean {
     this.#idleTicks = bytesWritten === this.#sentBytes ? this.#idleTicks + ticks : 0
     this.#sentBytes = bytesWritten
-    return pace !== this.#ownPace || this.#idleTicks > (this.#peerPace === null ? 0 : 2 * pace - 0.5)
+    return announced !== this.#ownPace || this.#idleTicks > (this.#peerPace === null ? 0 : 2 * pace - 0.5)
   }
 
-  noteSent(bytesWritten: number, pace: number): void {
+  noteSent(bytesWritten: number, announced: number): void {
     this.#sentBytes = bytesWritten
-    this.#ownPace = pace
+    this.#ownPace = announced
     this.#idleTicks = 0
   }
 }

@@ -105,7 +105,11 @@ export const getU32 = (bytes: Uint8Array, at: number): number =>
   0
 
 /** Reads a u64. A value above 2^53 - 1 is not exact, but still above it, so that callers can refuse it. */
-export const getU64 = (bytes: Uint8Array, at: number): number => getU32(bytes, at) + getU32(bytes, at + 4) * twoTo32
+export const getU64 = (bytes: Uint8Array, at: number): number => {
+  const high = getU32(bytes, at + 4)
+  // The product would make even a small number a double, and give the objects that hold it another layout.
+  return high === 0 ? getU32(bytes, at) : getU32(bytes, at) + high * twoTo32
+}
 
 // Callers have checked the length; the fallback only satisfies the compiler.
 const byteAt = (bytes: Uint8Array, at: number): number => bytes[at] ?? 0

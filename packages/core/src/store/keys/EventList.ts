@@ -232,11 +232,14 @@ const ttlOf = (end: number): number | undefined => end < none ? integer(none - e
 
 const previousOf = (numbers: Float64Array, at: number): PreviousEntry => {
   const valueBytes = integer(numbers[at + previousBytesAt]!)
-  const previous = withTtl<PreviousEntry>({
-    createRevision: integer(numbers[at + previousCreateAt]!) as Revision,
-    modRevision: integer(numbers[at + previousAt]!) as Revision,
-    version: integer(numbers[at + previousVersionAt]!),
-    leaseId: leaseOf(numbers[at + previousLeaseAt]!)
-  }, ttlOf(numbers[at + previousLeaseAt]!))
-  return valueBytes === none ? previous : { ...previous, valueBytes }
+  const createRevision = integer(numbers[at + previousCreateAt]!) as Revision
+  const modRevision = integer(numbers[at + previousAt]!) as Revision
+  const version = integer(numbers[at + previousVersionAt]!)
+  const leaseId = leaseOf(numbers[at + previousLeaseAt]!)
+  return withTtl<PreviousEntry>(
+    valueBytes === none
+      ? { createRevision, modRevision, version, leaseId }
+      : { createRevision, modRevision, version, leaseId, valueBytes },
+    ttlOf(numbers[at + previousLeaseAt]!)
+  )
 }

@@ -24,6 +24,7 @@ export class ClientSessions<S extends ClientSession> {
   /** All sets have the least recently used session first. */
   private readonly all = new Set<S>()
   private readonly byCredential = new Map<string | null, Set<S>>()
+  private newest: S | null = null
 
   get size(): number {
     return this.all.size
@@ -31,6 +32,9 @@ export class ClientSessions<S extends ClientSession> {
 
   /** Adds a session, or makes it the most recently used one. */
   touch(session: S): void {
+    // A busy client sends its writes in batches.
+    if (session === this.newest) return
+    this.newest = session
     const own = this.byCredential.get(session.credential) ?? new Set()
     if (own.size === 0) this.byCredential.set(session.credential, own)
     own.delete(session)
@@ -40,6 +44,7 @@ export class ClientSessions<S extends ClientSession> {
   }
 
   delete(session: S): void {
+    if (session === this.newest) this.newest = null
     const own = this.byCredential.get(session.credential)
     own?.delete(session)
     if (own?.size === 0) this.byCredential.delete(session.credential)

@@ -13,7 +13,7 @@
  * - A write is sent only after earlier writes to its keys have ended, or behind them on a link that keeps the order.
  * - A failure says "not applied" only if no attempt can have taken effect, and "unknown" only if one was sent.
  */
-import { type IdempotencyKey, Shutdown, WriteOrder } from "@distkv/core/internal/contract"
+import { CopySchedule, type IdempotencyKey, Shutdown, WriteOrder } from "@distkv/core/internal/contract"
 import type { Failure } from "../calls/Link.ts"
 import { noteExpiry } from "./Expiry.ts"
 import type { Credentials, Job, Probed, Resolve, Timers } from "./Job.ts"
@@ -42,7 +42,8 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   readonly #nodes: Nodes<L>
   readonly #sessions: Sessions<L>
   readonly #shedding: Shedding<L>
-  readonly #calls = new Set<Pending<L>>()
+  #calls = new Set<Pending<L>>()
+  readonly #copies = new CopySchedule()
   /** The calls that wait for news of a node. */
   readonly #waiting = new Set<Pending<L>>()
   readonly #order = new WriteOrder<Pending<L>>((call) => {
@@ -101,6 +102,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
       return call
     }
     if (this.#started++ === 0) this.#nodes.begin(now)
+    if (this.#copies.isDue(this.#calls.size)) this.#calls = new Set(this.#calls)
     this.#calls.add(call)
     call.generation = this.#credentials.generation
     if (job.footprint !== undefined) call.turn = this.#order.enter(call, job.footprint)

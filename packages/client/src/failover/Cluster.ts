@@ -7,6 +7,7 @@ import type { Attempt, Failure, Link } from "../calls/Link.ts"
 import { Chooser } from "../choice/Chooser.ts"
 import type { Credentials, Kind, Probed, Resolve, Timers } from "../choice/Job.ts"
 import type { Remote } from "../service/Remote.ts"
+import { CallJob } from "./CallJob.ts"
 import { Outage } from "./Outage.ts"
 import { openStream, runRequest } from "./Requests.ts"
 import { readResumed } from "./ResumedRange.ts"
@@ -102,7 +103,7 @@ export const remoteOverChooser = <L extends Link & Probed>(
       const send = (link: L, attempt: Attempt) => link.send(call, attempt)
       const { footprint } = call
       const group = findLoadGroup(call)
-      const job = { kind, needsLeader: needsLeader(call), timeoutMs, footprint, group, asksAll: false, send, done }
+      const job = new CallJob({ kind, needsLeader: needsLeader(call), timeoutMs, footprint, group }, send, done)
       const pending = chooser.start(job, key)
       return () => chooser.cancel(pending)
     },

@@ -1,10 +1,10 @@
 /** Runs calls and opens streams at the nodes that a chooser picks. */
-import { type Footprint, type IdempotencyKey, Spans } from "@distkv/core/internal/contract"
+import { type IdempotencyKey, Spans } from "@distkv/core/internal/contract"
 import { Cause, Context, Effect, Exit, Fiber, Option, Scope, Tracer } from "effect"
-import type { LoadGroup } from "../calls/Kinds.ts"
 import type { Attempt, Failure } from "../calls/Link.ts"
 import type { Chooser } from "../choice/Chooser.ts"
-import type { Job, Kind, Probed } from "../choice/Job.ts"
+import type { Job, Probed } from "../choice/Job.ts"
+import { CallJob, type Demands } from "./CallJob.ts"
 import { traceAttempt } from "./TracedAttempt.ts"
 
 /** A call, apart from its deadline and its caller. */
@@ -14,19 +14,11 @@ export interface Request<L> {
   readonly send: (link: L, attempt: Attempt) => void
 }
 
-export interface Demands {
-  readonly kind: Kind
-  readonly needsLeader: boolean
-  readonly timeoutMs: number
-  readonly footprint?: Footprint | undefined
-  readonly group?: LoadGroup | undefined
-}
-
 /** Runs one call. */
 export const runRequest = <L extends Probed, A, E>(
   chooser: Chooser<L>,
   request: Request<L>,
-  { footprint, group, kind, needsLeader, timeoutMs }: Demands,
+  demands: Demands,
   key: IdempotencyKey | "numbered" | undefined,
   toError: (failure: Failure) => E
 ): Effect.Effect<A, E> =>
@@ -37,19 +29,12 @@ export const runRequest = <L extends Probed, A, E>(
     const trace: Job<L>["trace"] = spans === null
       ? undefined
       : (name, link, attempt) => traceAttempt(spans, parent, name, link.url, attempt)
-    const job: Job<L> = {
-      kind,
-      needsLeader,
-      timeoutMs,
-      footprint,
-      group,
-      asksAll: false,
-      send: trace === undefined
-        ? request.send
-        : (link, attempt) => request.send(link, trace(request.name, link, attempt)),
-      trace,
-      done: (failure, result) => resume(failure === null ? Effect.succeed(result as A) : Effect.fail(toError(failure)))
-    }
+    const job = new CallJob<L>(
+      demands,
+      trace === undefined ? request.send : (link, attempt) => request.send(link, trace(request.name, link, attempt)),
+      (failure, result) => resume(failure === null ? Effect.succeed(result as A) : Effect.fail(toError(failure))),
+      trace
+    )
     const call = chooser.start(job, key)
     return Effect.sync(() => chooser.cancel(call))
   })

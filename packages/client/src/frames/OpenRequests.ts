@@ -1,5 +1,12 @@
 /** The calls and streams of one connection, from their beginning until the node has ended them. */
-import { InvalidRequest, type Revision, type ServiceError, type Turn, WriteOrder } from "@distkv/core/internal/contract"
+import {
+  CopySchedule,
+  InvalidRequest,
+  type Revision,
+  type ServiceError,
+  type Turn,
+  WriteOrder
+} from "@distkv/core/internal/contract"
 import type { Call } from "../calls/Call.ts"
 import type { Attempt, Failure } from "../calls/Link.ts"
 import { isError, readError, readResult } from "./AnswerFrames.ts"
@@ -41,7 +48,8 @@ export class OpenRequests {
   readonly #sender: Sender
   /** A request was added or abandoned. */
   readonly #onChange: () => void
-  readonly #all = new Map<number, Request>()
+  #all = new Map<number, Request>()
+  readonly #copies = new CopySchedule()
   readonly #assembler = new Assembler()
   readonly #sessions = new SessionCache()
   #queue: Array<Request> = []
@@ -146,6 +154,7 @@ export class OpenRequests {
   }
 
   #add(one: Request): void {
+    if (this.#copies.isDue(this.#all.size)) this.#all = new Map(this.#all)
     this.#all.set(one.id, one)
     this.#queue.push(one)
     one.attempt.abandon = () => this.#abandon(one)

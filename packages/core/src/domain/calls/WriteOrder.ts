@@ -4,17 +4,23 @@
  * Invariant: a turn has come only when all earlier turns that it overlaps have left. A turn follows only the latest of
  * them for each key, so one that leaves before it has come stays in the chain until then.
  */
+import { CopySchedule } from "../CopySchedule.ts"
 import { intersect, isWithin, type KeyInterval, keysWith } from "../KeyInterval.ts"
 import type { Footprint } from "./Footprint.ts"
 
-/** The place of one write. */
-export interface Turn<W> {
+/** The place of one write. After a burst, V8 would allocate a literal in the old generation, with all it holds. */
+export class Turn<W> {
   readonly write: W
   readonly footprint: Footprint
   /** The turns that it directly waits for; null once it has come. */
-  before: Set<Turn<W>> | null
-  after: Array<Turn<W>> | null
-  hasLeft: boolean
+  before: Set<Turn<W>> | null = null
+  after: Array<Turn<W>> | null = null
+  hasLeft = false
+
+  constructor(write: W, footprint: Footprint) {
+    this.write = write
+    this.footprint = footprint
+  }
 }
 
 /** Each write is compared with all ranges. So beyond this number, one range of all keys takes their place. */
@@ -35,8 +41,9 @@ const overlaps = ({ changed, ranges, read }: Footprint, range: KeyInterval): boo
 export class WriteOrder<W> {
   readonly #release: (write: W) => void
   /** For each key, the latest turn that changes it, and the turns since then that read it. */
-  readonly #writers = new Map<string, Turn<W>>()
+  #writers = new Map<string, Turn<W>>()
   readonly #readers = new Map<string, Set<Turn<W>>>()
+  readonly #copies = new CopySchedule()
   #ranges: Array<readonly [KeyInterval, Turn<W>]> = []
   /** Turns that are being removed. A recursion would be as deep as the chain of a key is long. */
   readonly #leaving: Array<Turn<W>> = []
@@ -53,8 +60,9 @@ export class WriteOrder<W> {
   }
 
   enter(write: W, footprint: Footprint): Turn<W> {
-    const turn: Turn<W> = { write, footprint, before: null, after: null, hasLeft: false }
+    const turn = new Turn(write, footprint)
     this.#count++
+    if (this.#copies.isDue(this.#writers.size)) this.#writers = new Map(this.#writers)
     for (const [range, earlier] of this.#ranges) if (overlaps(footprint, range)) follow(turn, earlier)
     if (footprint.ranges.length > 0) this.#takeRanges(turn)
     for (const key of footprint.changed) {

@@ -9,6 +9,7 @@
  * Invariant: `bytes` is the size of the writes that went to the current leader and wait for its reply.
  */
 import { commandKind } from "../../domain/Command.ts"
+import { CopySchedule } from "../../domain/CopySchedule.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import { digestOf, sequenceOf, sessionOf } from "../../formats/RecordCodec.ts"
 import type { PendingWrite } from "./PendingWrite.ts"
@@ -22,11 +23,12 @@ export class ForwardedWrites {
   /** The smoothed time from sending a write to its reply, in milliseconds. It begins anew once nothing is in flight. */
   private answerMs = 0
   private readonly windowBytes: number
-  private readonly byId = new Map<number, PendingWrite>()
+  private byId = new Map<number, PendingWrite>()
   /** Unsettled writes of this node's own session, by number. */
-  private readonly numbered = new Map<number, PendingWrite>()
+  private numbered = new Map<number, PendingWrite>()
   /** Unsettled writes of clients' sessions, by session and number. A client may have sent one again. */
   private readonly keyed = new Map<string, ReadonlyArray<PendingWrite>>()
+  private readonly copySchedule = new CopySchedule()
 
   /** At most `windowBytes` are in flight, or a single write. */
   constructor(windowBytes: number) {
@@ -49,6 +51,10 @@ export class ForwardedWrites {
     write.sentAt = now
     write.weight = write.record.length
     this.bytes += write.weight
+    if (this.copySchedule.isDue(this.byId.size)) {
+      this.byId = new Map(this.byId)
+      this.numbered = new Map(this.numbered)
+    }
     this.byId.set(write.requestId, write)
     if (write.sequence !== 0) this.numbered.set(write.sequence, write)
     else if (sessionOf(write.record) !== 0) {

@@ -14,6 +14,7 @@
  */
 import type { WriteError } from "../../DistKvError.ts"
 import { commandKind, type Outcome } from "../../domain/Command.ts"
+import { CopySchedule } from "../../domain/CopySchedule.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { LogId, LogIndex, Term } from "../../domain/Position.ts"
 import { sessionOf, unstamped } from "../../formats/RecordCodec.ts"
@@ -23,14 +24,9 @@ import { ForwardedWrites } from "./ForwardedWrites.ts"
 import type { MemberSession } from "./MemberSession.ts"
 import { expired, failed, type PendingWrite, unknown, type WriteSettlement } from "./PendingWrite.ts"
 
-/**
- * A `Map` whose keys come and go links each of its tables to the next. Once one is in the heap's old generation, all
- * later ones and their writes are moved there too. So the map of logged writes is copied after this many entries.
- */
-const entriesOfMap = 4096
-
 export class PendingWrites {
   private readonly deadlines = new Deadlines<PendingWrite>()
+  private readonly copySchedule = new CopySchedule()
   private logged = new Map<LogIndex, PendingWrite>()
   readonly forwarded: ForwardedWrites
   private readonly answered = new Map<LogIndex, Array<PendingWrite>>()
@@ -112,7 +108,7 @@ export class PendingWrites {
     // earlier entry is then gone from this log, but other logs may still hold it.
     const displaced = this.logged.get(index)
     if (displaced !== undefined) write.displaced = displaced
-    if (index % entriesOfMap === 0) this.logged = new Map(this.logged)
+    if (this.copySchedule.isDue(this.logged.size)) this.logged = new Map(this.logged)
     this.logged.set(index, write)
   }
 

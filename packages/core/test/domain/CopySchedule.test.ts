@@ -1,6 +1,6 @@
 import { expect, it } from "vitest"
+import { CopySchedule } from "../../src/domain/calls/CopySchedule.ts"
 import { WriteOrder } from "../../src/domain/calls/WriteOrder.ts"
-import { CopySchedule } from "../../src/domain/CopySchedule.ts"
 import type { Key } from "../../src/domain/Entry.ts"
 
 it.each([1, 256, 10_000])("a map of %i entries is copied, at the cost of an entry in eight additions", (size) => {

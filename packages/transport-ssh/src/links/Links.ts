@@ -48,8 +48,6 @@ export type ReachMember = (id: NodeId, done: (reached: boolean) => void) => () =
 
 /** In election timeouts: a link that is not needed is closed after this long without a message. */
 const unusedFor = 3
-/** In election timeouts: peers are asked for patience for this long after a shortage of CPU time. */
-const starvedFor = 10
 /** Maximum number of simultaneous connections per key: a link, its successor, and calls. */
 const maxPerKey = 16
 /** Maximum duration of a call's connection; a call takes at most a minute. */
@@ -78,7 +76,6 @@ export class Links {
   private readonly calls = new PendingCalls()
   private readonly refusals: Refusals
   private tickedAt = performance.now()
-  private starvedUntil = -Infinity
   private closing = false
 
   constructor(
@@ -253,19 +250,16 @@ export class Links {
     const ticks = (now - this.tickedAt) / computeTickMs(this.settings)
     const isLearner = (id = this.identity.nodeId) => (findMember(this.membership, id)?.standing ?? "voter") !== "voter"
     this.tickedAt = now
-    if (graceMs > 0) this.starvedUntil = now + starvedFor * electionTimeoutMs
     for (const connection of [...this.connections]) {
       const age = now - connection.startedAt
       if (!connection.established && age > loginGraceMs) connection.destroy("it did not identify itself in time")
       else if (connection.purpose === "call" && age > callConnectionMs) connection.close("the call took too long")
       else if (connection.purpose === "link" && connection.established) {
+        const pace = isLearner() || isLearner(connection.peer?.nodeId) ? learnerPace : 1
         if (connection.isSilent(ticks, graceMs / electionTimeoutMs)) {
           this.counters.silentPeers++
           connection.destroy("it sent nothing for an election timeout")
-        } else {
-          const pace = isLearner() || isLearner(connection.peer?.nodeId) ? learnerPace : 1
-          connection.pingIfIdle(ticks, pace, now < this.starvedUntil)
-        }
+        } else connection.pingIfIdle(ticks, pace, graceMs > 0)
       }
       connection.rekeyIfDue(rekeyAfterMs, rekeyBytes)
     }

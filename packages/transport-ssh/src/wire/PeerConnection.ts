@@ -23,7 +23,7 @@ import type { AuthorizedKey } from "../keys/AuthorizedKeys.ts"
 import { emitAtOnce } from "./emitAtOnce.ts"
 import { decodeHello, encodeHello, type Hello, pickLatestHello, type Purpose } from "./Hello.ts"
 import { Lane, packetBytes, takesPackets } from "./Lane.ts"
-import { learnerPace, Pings } from "./Pings.ts"
+import { Pings } from "./Pings.ts"
 import { frameKind, type LaneName, largePackets, maxFrameBytes } from "./SshWire.ts"
 
 /** The underlying SSH connection. */
@@ -169,7 +169,7 @@ export class PeerConnection {
   /** Called with every tick. Sends a ping if one is due, and nothing is queued. */
   pingIfIdle(ticks: number, pace: number, isStarved: boolean): void {
     const { socket } = this.end
-    const announced = isStarved ? learnerPace : pace
+    const announced = this.pings.chooseAnnouncement(ticks, pace, isStarved)
     if (!this.pings.isDue(socket.bytesWritten, ticks, pace, announced) || this.lanes.raft.buffered > 0) return
     this.lanes.raft.push(frameKind.ping, Uint8Array.of(announced))
     this.flush()

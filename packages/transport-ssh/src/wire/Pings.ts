@@ -14,6 +14,9 @@ export const ticksPerTimeout = 5
 /** The pace of a link with a learner, which no election or commit waits for. */
 export const learnerPace = 3
 
+/** A shortage of CPU time counts for this long after it was last seen. */
+const starvedTicks = 10 * ticksPerTimeout
+
 export class Pings {
   #ownPace: number | null = null
   #peerPace: number | null = null
@@ -21,6 +24,7 @@ export class Pings {
   #heardBytes = 0
   #idleTicks = 0
   #silentTicks = 0
+  #calmTicks = Infinity
 
   takePing([pace]: Uint8Array): void {
     this.#peerPace = pace === undefined ? null : Math.max(1, Math.min(pace, learnerPace))
@@ -40,6 +44,12 @@ export class Pings {
     this.#idleTicks = bytesWritten === this.#sentBytes ? this.#idleTicks + ticks : 0
     this.#sentBytes = bytesWritten
     return announced !== this.#ownPace || this.#idleTicks > (this.#peerPace === null ? 0 : 2 * pace - 0.5)
+  }
+
+  /** The pace to announce. Call it with every tick. */
+  chooseAnnouncement(ticks: number, pace: number, isStarved: boolean): number {
+    this.#calmTicks = isStarved ? 0 : this.#calmTicks + ticks
+    return this.#calmTicks < starvedTicks ? learnerPace : pace
   }
 
   noteSent(bytesWritten: number, announced: number): void {

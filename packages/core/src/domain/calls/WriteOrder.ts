@@ -4,8 +4,8 @@
  * Invariant: a turn has come only when all earlier turns that it overlaps have left. A turn follows only the latest of
  * them for each key, so one that leaves before it has come stays in the chain until then.
  */
-import { CopySchedule } from "../CopySchedule.ts"
 import { intersect, isWithin, type KeyInterval, keysWith } from "../KeyInterval.ts"
+import { CopySchedule } from "./CopySchedule.ts"
 import type { Footprint } from "./Footprint.ts"
 
 /** The place of one write. After a burst, V8 would allocate a literal in the old generation, with all it holds. */

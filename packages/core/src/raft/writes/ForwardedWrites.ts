@@ -8,8 +8,8 @@
  *
  * Invariant: `bytes` is the size of the writes that went to the current leader and wait for its reply.
  */
+import { CopySchedule } from "../../domain/calls/CopySchedule.ts"
 import { commandKind } from "../../domain/Command.ts"
-import { CopySchedule } from "../../domain/CopySchedule.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import { digestOf, sequenceOf, sessionOf } from "../../formats/RecordCodec.ts"
 import type { PendingWrite } from "./PendingWrite.ts"

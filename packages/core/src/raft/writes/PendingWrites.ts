@@ -13,8 +13,8 @@
  * never fails with `applied: "no"`.
  */
 import type { WriteError } from "../../DistKvError.ts"
+import { CopySchedule } from "../../domain/calls/CopySchedule.ts"
 import { commandKind, type Outcome } from "../../domain/Command.ts"
-import { CopySchedule } from "../../domain/CopySchedule.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { LogId, LogIndex, Term } from "../../domain/Position.ts"
 import { sessionOf, unstamped } from "../../formats/RecordCodec.ts"

@@ -35,11 +35,10 @@ import type { Log, SshCounters } from "../SshLog.ts"
 import { computeTickMs, type SshSettings } from "../SshSettings.ts"
 import { type Hello, type Purpose, wireVersion } from "../wire/Hello.ts"
 import type { ConnectionEvents, PeerConnection } from "../wire/PeerConnection.ts"
-import { learnerPace } from "../wire/Pings.ts"
 import { maxFrameBytes } from "../wire/SshWire.ts"
 import { MemberAddresses } from "./MemberAddresses.ts"
 import { MemberDialer } from "./MemberDialer.ts"
-import { describePeer, Peer } from "./Peer.ts"
+import { choosePace, describePeer, Peer } from "./Peer.ts"
 import { PendingCalls } from "./PendingCalls.ts"
 import { Refusals } from "./Refusals.ts"
 
@@ -248,14 +247,13 @@ export class Links {
     const now = performance.now()
     const { electionTimeoutMs, loginGraceMs, rekeyAfterMs, rekeyBytes } = this.settings
     const ticks = (now - this.tickedAt) / computeTickMs(this.settings)
-    const isLearner = (id = this.identity.nodeId) => (findMember(this.membership, id)?.standing ?? "voter") !== "voter"
     this.tickedAt = now
     for (const connection of [...this.connections]) {
       const age = now - connection.startedAt
       if (!connection.established && age > loginGraceMs) connection.destroy("it did not identify itself in time")
       else if (connection.purpose === "call" && age > callConnectionMs) connection.close("the call took too long")
       else if (connection.purpose === "link" && connection.established) {
-        const pace = isLearner() || isLearner(connection.peer?.nodeId) ? learnerPace : 1
+        const pace = choosePace(this.membership, this.identity.nodeId, connection.peer?.nodeId)
         if (connection.isSilent(ticks, graceMs / electionTimeoutMs)) {
           this.counters.silentPeers++
           connection.destroy("it sent nothing for an election timeout")

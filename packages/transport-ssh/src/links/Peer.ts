@@ -1,6 +1,8 @@
 /** What a node keeps about another one, across connections. */
-import type { NodeId } from "@distkv/core"
+import type { Membership, NodeId } from "@distkv/core"
+import { findMember } from "@distkv/core/internal"
 import type { PeerConnection } from "../wire/PeerConnection.ts"
+import { learnerPace } from "../wire/Pings.ts"
 import type { MemberDialer } from "./MemberDialer.ts"
 
 export class Peer {
@@ -34,6 +36,13 @@ export class Peer {
     else if (now - unused.since >= afterMs) link.close("two learners need no link")
   }
 }
+
+const isLearner = (membership: Membership, id: NodeId): boolean =>
+  (findMember(membership, id)?.standing ?? "voter") !== "voter"
+
+/** The pace of the pings between two nodes. */
+export const choosePace = (membership: Membership, own: NodeId, peer: NodeId = own): number =>
+  isLearner(membership, own) || isLearner(membership, peer) ? learnerPace : 1
 
 /** Names the other end of a connection for the log. */
 export const describePeer = (connection: PeerConnection): string =>

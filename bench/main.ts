@@ -2,6 +2,7 @@
 import { describeError, Violation } from "@distkv/harness"
 import { withBundle } from "./clusters/Bundle.ts"
 import { document } from "./document.ts"
+import { manualRuns, needAllPeers } from "./Manual.ts"
 import { help, type Options, parseOptions } from "./Options.ts"
 import { closeShared } from "./Rounds.ts"
 import type { Section } from "./Section.ts"
@@ -45,10 +46,12 @@ const everything: ReadonlyArray<Section> = [
 ]
 const byName = new Map([...everything, meter].map((section) => [section.name, section]))
 
-const usage =
-  `${help}\n  document         writes the tables and plots of all results to results.md in their directory\n${
-    [...byName.values()].map(({ about, name }) => `  ${name.padEnd(16)} ${about}`).join("\n")
-  }`
+const usage = [
+  help,
+  "  manual           runs what the manual's page on performance needs, and then document",
+  "  document         writes the tables and plots of all results to results.md in their directory",
+  ...[...byName.values()].map(({ about, name }) => `  ${name.padEnd(16)} ${about}`)
+].join("\n")
 
 /** The sections in a comma-separated list; all if it is empty. */
 const selectSections = (names: string): ReadonlyArray<Section> =>
@@ -56,6 +59,13 @@ const selectSections = (names: string): ReadonlyArray<Section> =>
     const section = byName.get(name)
     if (section === undefined) throw new Error(`unknown benchmark: ${name}`)
     return section
+  })
+
+/** Each section has arguments of its own. Those of the command line come later, and so win. */
+const listManualSections = (): ReadonlyArray<Section> =>
+  manualRuns.map(([name, ...own]) => {
+    const section = byName.get(name!)!
+    return { ...section, run: ({ args }) => section.run(parseOptions([...own, ...args])) }
   })
 
 /** Runs the sections in order, and continues after a failure. */
@@ -80,12 +90,16 @@ const runAll = async (sections: ReadonlyArray<Section>, options: Options): Promi
 }
 
 /** Parses the command line. On a mistake, prints the usage and exits with status 2. */
-const readCommandLine = (): { readonly options: Options; readonly sections: ReadonlyArray<Section> | "document" } => {
+const readCommandLine = (): {
+  readonly options: Options
+  readonly chosen: ReadonlyArray<Section> | "document" | "manual"
+} => {
   const [first = "", ...rest] = process.argv.slice(2)
   const named = first !== "" && !first.startsWith("-")
   try {
     const options = parseOptions(named ? rest : process.argv.slice(2))
-    return { options, sections: options.help ? [] : first === "document" ? first : selectSections(named ? first : "") }
+    if (first === "document" || first === "manual") return { options, chosen: first }
+    return { options, chosen: options.help ? [] : selectSections(named ? first : "") }
   } catch (error) {
     console.error(`${error instanceof Error ? error.message : String(error)}\n\n${usage}`)
     return process.exit(2)
@@ -93,10 +107,12 @@ const readCommandLine = (): { readonly options: Options; readonly sections: Read
 }
 
 const main = async (): Promise<void> => {
-  const { options, sections } = readCommandLine()
+  const { chosen, options } = readCommandLine()
   if (options.help) return console.log(usage)
-  if (sections === "document") return document(options, [...everything, meter].map(({ name }) => name))
+  if (chosen === "document") return document(options, [...everything, meter].map(({ name }) => name))
   if (options.install) installTools()
+  if (chosen === "manual") needAllPeers()
+  const sections = chosen === "manual" ? listManualSections() : chosen
   try {
     const run = (): Promise<void> => runAll(sections, options)
     // The meter makes a bundle of its own, and `overload` runs an installed package.
@@ -104,6 +120,7 @@ const main = async (): Promise<void> => {
   } finally {
     await closeShared()
   }
+  if (chosen === "manual" && !options.quick) document(options, sections.map(({ name }) => name))
 }
 
 try {

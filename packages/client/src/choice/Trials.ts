@@ -11,7 +11,7 @@ export class Trials<L extends Probed> {
   readonly #calls = new Set<Pending<L>>()
   #hasRoom = false
 
-  /** True while a node is stalled, and no other has served a trial. */
+  /** True while a node is stalled, and no other has replaced it. */
   get areUnderWay(): boolean {
     return this.#stalled !== undefined
   }
@@ -28,12 +28,16 @@ export class Trials<L extends Probed> {
 
   /** Each sweep makes room for one trial. */
   sweep(nodes: ReadonlyArray<KnownNode<L>>, now: number): void {
-    if (this.#stalled?.isStalled(now) === true && [...this.#calls].some((call) => call.wasServed)) {
-      this.#stalled.noteReplaced()
-    }
+    if (this.#stalled?.isStalled(now) === true && this.#isReplaced(nodes, now)) this.#stalled.noteReplaced()
     const stalled = nodes.find((node) => node.isStalled(now))
     if (stalled !== this.#stalled) this.#calls.clear()
     this.#stalled = stalled
     this.#hasRoom = true
+  }
+
+  /** A new leader's report counts too. Trials are the oldest calls, which may all expire before their answers. */
+  #isReplaced(nodes: ReadonlyArray<KnownNode<L>>, now: number): boolean {
+    return [...this.#calls].some((call) => call.wasServed) ||
+      nodes.some((node) => node.role === "leader" && node.isConfirmed(now) && node.address !== this.#stalled?.address)
   }
 }

@@ -256,6 +256,16 @@ it("only a few calls go to other nodes while an overloaded leader is silent, unt
   assert.isAbove(countCopies(traffic), 500)
 })
 
+// fails-with: trials-ignore-a-new-leader
+it("all calls go to a node that reports that it has replaced a silent leader", () => {
+  const traffic = stallLeader()
+  const successor = traffic.scene.link("b")
+  successor.role = "leader"
+  successor.listener.reported("leader", traffic.scene.clusterId)
+  traffic.run(20, 0)
+  assert.isAbove(successor.attempts.length, 500)
+})
+
 // fails-with: stall-holds-back-renewals
 it("renewals go to another node at once while an overloaded leader is silent", () => {
   const traffic = stallLeader()

@@ -224,6 +224,7 @@ const openTransport = Effect.fnUntraced(function*(
     traffic: () => links.traffic(),
     features: (id) => links.features(id),
     level: (id) => links.level(id),
+    isStarved: links.isStarved,
     call: makeCall(parts, links),
     identify: (address, publicKey, remainingMs) =>
       Effect.flatMap(

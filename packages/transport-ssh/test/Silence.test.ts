@@ -27,6 +27,7 @@ const makeLink = Effect.gen(function*() {
   return {
     connection,
     counters,
+    isStarved: () => links.isStarved(member.id),
     reported,
     send: () => void bytesWritten++,
     receive: () => void bytesRead++,
@@ -104,6 +105,16 @@ describe("a silent link", () => {
       assert.isTrue(connection.closed)
     }))
 })
+
+it.live("a peer counts as short of CPU time while it announces the slowest pace", () =>
+  Effect.gen(function*() {
+    const { connection, isStarved } = yield* makeLink
+    const seen = [[], [3], [1]].map((body) => {
+      connection.pings.takePing(Uint8Array.from(body))
+      return isStarved()
+    })
+    assert.deepStrictEqual(seen, [false, true, false])
+  }))
 
 it.live("a connection that replaces a link is reported, although nobody has seen that link close", () =>
   Effect.gen(function*() {

@@ -107,6 +107,11 @@ export interface OpenTransport {
    */
   readonly level?: ((id: NodeId) => number | null) | undefined
   /**
+   * True if another voter has lately been short of CPU time, as its own `graceMs` shows. Only voters ask. This
+   * operation is optional. Without it, a long garbage collection of an overloaded leader can cause an election.
+   */
+  readonly isStarved?: ((id: NodeId) => boolean) | undefined
+  /**
    * Sends a request to a node of which only the address is known, and waits for its answer. Its key must be trusted.
    * Fails with `NoLeader` if the node cannot be reached in time; the message says why, and which key to authorise on
    * which node.

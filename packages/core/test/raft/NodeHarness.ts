@@ -71,6 +71,8 @@ export class NodeHarness {
   busySince: number | null = null
   /** Peers to which nothing can be sent. */
   readonly unreachable = new Set<NodeId>()
+  /** Peers that are short of CPU time. */
+  readonly starved = new Set<NodeId>()
   /** Features that peers announce; all features if a peer is not listed. */
   readonly features = new Map<NodeId, number | null>()
   /** Addresses that peers report. */
@@ -150,6 +152,7 @@ export class NodeHarness {
         setClusterId: () => {},
         links: () => linksOf(this.node.membership, this.unreachable),
         traffic: () => [],
+        isStarved: (id) => this.starved.has(id),
         features: (id) => this.features.has(id) ? this.features.get(id)! : ownFeatures,
         call: () => {
           throw new Error("nobody calls here")

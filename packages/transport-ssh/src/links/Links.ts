@@ -219,6 +219,7 @@ export class Links {
   }
 
   readonly isDown = (id: NodeId): boolean => this.peers.get(id)?.isDown === true
+  readonly isStarved = (id: NodeId): boolean => this.peers.get(id)?.link?.pings.isPeerSlow === true
 
   /** Notes and logs a failed attempt to reach a member. */
   unreached(id: NodeId, reason: string): void {

@@ -61,6 +61,7 @@ export class PeerConnection {
   readonly key: AuthorizedKey
   /** True if this side dialled. */
   readonly dialled: boolean
+  readonly pings = new Pings()
   readonly startedAt = performance.now()
   /** True once the peer's hello has arrived on every required lane. */
   established = false
@@ -76,7 +77,6 @@ export class PeerConnection {
   private readonly events: ConnectionEvents
   private readonly lanes: Readonly<Record<LaneName, Lane>>
   private service: LaneReceiver | undefined
-  private readonly pings = new Pings()
   private rekeyedAt = performance.now()
   private rekeyedBytes = 0
   private rekeying = false

@@ -26,6 +26,11 @@ export class Pings {
   #silentTicks = 0
   #calmTicks = Infinity
 
+  /** Between two voters, this means that the peer is short of CPU time. */
+  get isPeerSlow(): boolean {
+    return this.#peerPace === learnerPace
+  }
+
   takePing([pace]: Uint8Array): void {
     this.#peerPace = pace === undefined ? null : Math.max(1, Math.min(pace, learnerPace))
   }

@@ -16,6 +16,7 @@ import { reportClock } from "../membership/MemberClocks.ts"
 import { withholdsMs } from "../reads/VoteWithholding.ts"
 import { matchAppend } from "../rules/LogMatching.ts"
 import { RepeatedReports } from "../timing/RepeatedReports.ts"
+import { awaitsStarvedLeader } from "../timing/StarvedLeader.ts"
 import { answerUnled, passOn, takeAnswer } from "../writes/ForwardedRequests.ts"
 import type { NodeMessage } from "./NodeMessage.ts"
 import type { NodeState } from "./NodeState.ts"
@@ -289,6 +290,7 @@ export class Follower implements RoleBehaviour {
   private electionDue(): void {
     const { node } = this
     if (!node.election.isOver || node.parts.permit?.mayCampaign === false) return
+    if (awaitsStarvedLeader(node)) return
     node.election.restart()
     // Requests sent to a dead leader would be lost, and their outcome unknown.
     node.setLeader(null)

@@ -8,7 +8,8 @@ const url = new URL(process.argv[2] ?? "/readyz", `${certificate ? "https" : "ht
 if (url.hostname === "0.0.0.0") url.hostname = "127.0.0.1"
 if (url.hostname === "[::]") url.hostname = "[::1]"
 
-const { get } = certificate ? await import("node:https") : await import("node:http")
+// An import would also load Node's WebSocket client, which doubles the CPU time of each check.
+const { get } = certificate ? process.getBuiltinModule("node:https") : process.getBuiltinModule("node:http")
 
 // The certificate is for another name than loopback, and the request carries no secret.
 get(url, { agent: false, rejectUnauthorized: false }, (response) => {

@@ -37,7 +37,7 @@ x-replica: &replica
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]
 
-# The host's name begins the node's id, and is the host of the URL that the node advertises.
+# The host name is in the URL that the node advertises. It also begins the node's id, unless a restore made the node.
 services:
   kv1:
     <<: *replica

@@ -7,9 +7,10 @@ import { version } from "../Run.ts"
 import { copyTree, installWithNpm, writeFiles } from "./Files.ts"
 import { makeImageSystem } from "./Systems.ts"
 
-/** The layer already has the result of the global installation. */
-const npmScript = `#!/bin/sh
-[ "$1 $2" = "install --global" ] || exec node /usr/local/lib/node_modules/npm/bin/npm-cli.js "$@"`
+/** The layer already has the result of the global installation, so that only looks for its archive. */
+const npmScript = `#!/bin/bash
+[ "$1 $2" = "install --global" ] || exec node /usr/local/lib/node_modules/npm/bin/npm-cli.js "$@"
+[ -f "\${!#}" ]`
 
 const addNode = async (layer: string, debian: string, installed: string): Promise<void> => {
   const npm = join(realpathSync(system("sh", "-c", "command -v npm").trim()), "../..")

@@ -1,8 +1,8 @@
 /** The three servers of `deploy/compose.yaml` on a real Docker. */
 import assert from "node:assert/strict"
-import { repeatableStep } from "../Run.ts"
-import { buildWithDocker, openProject, printProjectLogs } from "./Docker.ts"
-import { type Machine, withLogs } from "./Machine.ts"
+import { repeatableStep, version } from "../Run.ts"
+import { openProject, printProjectLogs } from "./Docker.ts"
+import { type Machine, repeatUntil, withLogs } from "./Machine.ts"
 import { readCommands } from "./Manual.ts"
 import { checkRunbooks, runbookNames } from "./Runbooks.ts"
 import {
@@ -11,11 +11,25 @@ import {
   expectKey,
   expectSameCluster,
   findLeader,
+  get,
   names,
   put,
-  readStatus,
   type Servers
 } from "./Servers.ts"
+
+/** Follows the manual, but under a name of the check's own, which it returns. */
+const buildImageAndSecrets = async (machine: Machine): Promise<string> => {
+  const { build } = readCommands("standalone-servers.md", "Build the image", ["build"])
+  const [tag, image] = [`distkv:${version}`, `${machine.prefix}-distkv`]
+  const alreadyDone = "npm run pack -- --to deploy/packed\ncd deploy\n"
+  assert(build.startsWith(alreadyDone) && build.includes(tag), `the manual must pack, and then build ${tag}`)
+  await repeatableStep(
+    "the manual's commands build the image, and create the secrets",
+    // With this umask, the containers can read the secrets only after the manual's chmod.
+    () => machine.run(`rm -rf secrets; umask 077\n${build.slice(alreadyDone.length).replaceAll(tag, image)}`)
+  )
+  return image
+}
 
 /** Starts the servers with the manual's commands, runs `check`, and removes them. */
 export const withComposeServers = async (
@@ -23,7 +37,7 @@ export const withComposeServers = async (
   check: (servers: Servers) => Promise<void>
 ): Promise<void> => {
   const { start } = readCommands("standalone-servers.md", "Docker Compose", ["start"])
-  const image = await buildWithDocker(machine, "distkv", ".")
+  const image = await buildImageAndSecrets(machine)
   const project = await openProject(machine, "servers", ".", Object.fromEntries(names.map((name) => [name, { image }])))
   const servers: Servers = {
     ...project,
@@ -67,12 +81,11 @@ const leaveLeaderDead = async (servers: Servers): Promise<void> => {
 }
 
 const moveAll = async (servers: Servers): Promise<void> => {
-  const readAddresses = async () => (await readStatus(servers, "kv1")).members.map(({ address }) => address)
-  const before = await readAddresses()
   await servers.run(`docker compose down
     echo 'networks: { default: { ipam: { config: [subnet: 10.79.1.0/24] } } }' > moved.yaml
     docker compose --file compose.yaml --file compose.override.yaml --file moved.yaml up --detach --wait`)
-  assert.notDeepEqual(await readAddresses(), before)
+  const listMoved = `${get(servers, "kv1", "/v1/cluster")} | grep -o '"address":"10.79.1.[0-9:]*","http"'`
+  await servers.run(repeatUntil(`[ $(${listMoved} | wc -l) = 3 ]`))
 }
 
 export const checkComposeServers = (machine: Machine): Promise<void> =>

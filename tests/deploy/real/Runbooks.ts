@@ -31,10 +31,9 @@ export const checkReplace = async (servers: Servers, runbook: string): Promise<v
 
 const checkRestore = async (servers: Servers, runbook: string): Promise<void> => {
   const [before, key] = [await awaitVoters(servers), await writeKey(servers)]
-  await servers.run(
-    servers.reach("kv1", "distkv backup monday.backup --token-file secrets/operator-token --endpoint", "")
-  )
-  await servers.run("distkv verify monday.backup")
+  await servers.run(`rm -f monday.backup
+    ${servers.reach("kv1", "distkv backup monday.backup --token-file secrets/operator-token --endpoint", "")}
+    distkv verify monday.backup`)
   const later = await writeKey(servers)
   await follow(servers, runbook)
   await expectKey(servers, key)

@@ -19,7 +19,7 @@ interface Status {
   readonly clusterId: string
   readonly nodeId: string
   readonly leader: string | null
-  readonly members: ReadonlyArray<{ readonly id: string; readonly standing: string; readonly address: string }>
+  readonly members: ReadonlyArray<{ readonly id: string; readonly standing: string }>
 }
 
 const curl = `curl -sS --fail-with-body -m 30 -H "Authorization: Bearer $(< secrets/operator-token)"`
@@ -34,7 +34,7 @@ export const awaitReady = async (servers: Servers): Promise<void> => {
   for (const name of names) await servers.run(repeatUntil(get(servers, name, "/readyz")))
 }
 
-export const readStatus = async (servers: Servers, name: Name): Promise<Status> =>
+const readStatus = async (servers: Servers, name: Name): Promise<Status> =>
   JSON.parse(await servers.run(get(servers, name, "/v1/cluster")))
 
 export const findLeader = async (servers: Servers): Promise<Name> => {
@@ -48,7 +48,9 @@ export const findLeader = async (servers: Servers): Promise<Name> => {
 /** Waits until exactly the three servers are the voters of one cluster, and returns its id and theirs. */
 export const awaitVoters = async (servers: Servers): Promise<{ cluster: string; nodes: ReadonlyArray<string> }> => {
   for (let tries = 1;; tries++) {
-    const all = await Promise.all(names.map((name) => readStatus(servers, name)))
+    // One after another, since long lines of parallel scripts could mix on the guest's serial port.
+    const all: Array<Status> = []
+    for (const name of names) all.push(await readStatus(servers, name))
     const [cluster, nodes] = [all[0]!.clusterId, all.map(({ nodeId }) => nodeId)]
     const views = all.map(({ clusterId, members }) =>
       [clusterId, ...members.filter(({ standing }) => standing === "voter").map(({ id }) => id).sort()].join()

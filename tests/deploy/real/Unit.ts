@@ -11,9 +11,14 @@ import { awaitReady, expectSameCluster, get, type Name, names, type Servers } fr
 const on = (name: Name, script: string): string => `ssh ${name} ${quote(`set -e; cd deploy\n${script}`)}`
 const onAll = (script: string): string => names.map((name) => on(name, script)).join("\n")
 const show = (property: string): string => `systemctl show --value --property ${property} distkv`
+const exitedWithZero = /code=exited ; status=0\b/
 
 /** Stands in for `npm install --global`, which has run before the guest started. */
 const linkProgram = (age: "old" | "new"): string => `ln -sfn /opt/${age}/local/bin /usr/local/bin`
+
+/** Both programs may have the same version, so the path of their Node tells them apart. */
+const expectProgram = (age: "old" | "new"): string =>
+  onAll(`[ $(readlink /proc/$(${show("MainPID")})/exe) = /opt/${age}/local/bin/node ]`)
 
 const installOld = `${linkProgram("old")}
   install -D -m 600 -t /etc/distkv secrets/secret secrets/operator-token /opt/old/systemd/distkv.env
@@ -32,7 +37,7 @@ const checkSignals = async (servers: Servers): Promise<void> => {
   const run = (script: string) => servers.run(on("kv1", script))
   await repeatableStep("systemctl restart returns as soon as the replica is ready", async () => {
     await servers.run(`${on("kv1", "systemctl restart distkv")}\n${get(servers, "kv1", "/readyz")}`)
-    assert.match(await run(show("ExecStartPost")), /code=exited ; status=0\b/)
+    assert.match(await run(show("ExecStartPost")), exitedWithZero)
   })
   await repeatableStep("a reload during the start or after it does not end the replica", async () => {
     const pid = await run(`systemctl stop distkv; systemctl start --no-block distkv
@@ -66,18 +71,21 @@ export const checkUnit = (guest: Guest): Promise<void> => {
       await awaitReady(servers)
     })
     await repeatableStep("they keep their data through the upgrade of both", async () => {
-      await guest.run(onAll(upgrade))
+      await guest.run(`${expectProgram("old")}\n${onAll(upgrade)}`)
       await checkRestart(servers, runbooks.restart)
+      await guest.run(expectProgram("new"))
     })
     await checkRunbooks(servers, runbooks)
     await repeatableStep("the manual's commands install the successor of a machine", () => {
-      const standIns = `npm() { ${linkProgram("new")}; }; EDITOR=true`
+      const standIns = `npm() { [ -f "\${!#}" ]; ${linkProgram("new")}; }; EDITOR=true`
       return checkReplace(servers, on("kv3", [uninstall, standIns, install].join("\n")))
     })
     await checkSignals(servers)
     await repeatableStep("each unit stops with success", async () => {
-      const results = await guest.run(onAll(`systemctl stop distkv; ${show("Result")}`))
-      assert.deepEqual(results.split("\n"), names.map(() => "success"))
+      // The unit's result would also be "success" if the signal had simply killed the process.
+      for (const name of names) {
+        assert.match(await guest.run(on(name, `systemctl stop distkv; ${show("ExecStart")}`)), exitedWithZero)
+      }
       await guest.run(`systemctl stop ${names.join(" ")}`)
     })
   })

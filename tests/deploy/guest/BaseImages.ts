@@ -17,12 +17,13 @@ const addNode = async (layer: string, debian: string, installed: string): Promis
   await copyTree(installed, join(layer, "usr/local"))
   cpSync(npm, join(layer, "usr/local/lib/node_modules/npm"), {
     recursive: true,
-    filter: (path) => !["docs", "man", "npmrc"].some((name) => path === join(npm, name))
+    filter: (path) => !["docs", "man"].some((name) => path === join(npm, name))
   })
+  const registry = system("npm", "config", "get", "registry")
   writeFiles(layer, {
     "usr/local/bin/npm": npmScript,
-    // The registry's address is only the key of the cache.
-    "usr/local/etc/npmrc": `offline=true\naudit=false\nregistry=${system("npm", "config", "get", "registry")}`,
+    // With --prefix, npm would not read /usr/local/etc/npmrc. The registry's address is only the key of the cache.
+    "usr/local/lib/node_modules/npm/npmrc": `offline=true\naudit=false\nregistry=${registry}`,
     "etc/passwd": `${readFileSync(join(debian, "etc/passwd"), "utf8")}node:x:1000:1000::/home/node:/bin/bash`
   })
   system("install", "--directory", "--owner=1000", "--group=1000", join(layer, "home/node"))

@@ -27,24 +27,33 @@ const healthcheck = {
   test: ["CMD", "python3", "-c", "import urllib.request as r; r.urlopen('http://127.0.0.1:3000/readyz')"]
 }
 
+/** Returns the number of the shop that executes the Redis commands. Only its death needs a failover. */
+const findRedisOwner = async (project: Machine): Promise<number> => {
+  const line = await project.run("docker compose logs | grep -o '[^ ]* INFO .* now executes' | sort | tail -n 1")
+  return Number(/node=shop(\d)/.exec(line)?.[1] ?? assert.fail("no log says who executes the Redis commands"))
+}
+
 const checkGunicorn = async (machine: Machine, base: string): Promise<void> => {
   const service = { image: `${machine.prefix}-gunicorn`, healthcheck }
   const project = await openProject(machine, "shop", "run", { shop1: service, shop2: service, shop3: service })
-  const countVisits = async (...ports: ReadonlyArray<number>): Promise<ReadonlyArray<number>> => {
-    const calls = ports.map((port) => `curl -fsS -m 30 -X POST http://127.0.0.1:${port}/visits; echo`)
+  const countVisits = async (shops: ReadonlyArray<number>): Promise<ReadonlyArray<number>> => {
+    const calls = shops.map((shop) => `curl -fsS -m 30 -X POST http://127.0.0.1:${3000 + shop}/visits; echo`)
     return (await project.run(calls.join("\n"))).split("\n").map(Number)
   }
   await withLogs(project, printProjectLogs, async () => {
     await machine.run(`docker build --progress plain --build-arg BASE=${base} --tag ${service.image} programs`)
     await project.run("docker compose up --detach --wait")
     assert.match(await project.run("curl -fsSI -m 30 http://127.0.0.1:3001/readyz"), /^Server: gunicorn/m)
-    assert.deepEqual(await countVisits(3001, 3002, 3003), [1, 2, 3])
-    await project.run("docker compose kill shop1")
-    assert.deepEqual(await countVisits(3002, 3003), [4, 5])
+    assert.deepEqual(await countVisits([1, 2, 3]), [1, 2, 3])
+    const dead = await findRedisOwner(project)
+    const others = [1, 2, 3].filter((shop) => shop !== dead)
+    await project.run(`docker compose kill shop${dead}`)
+    assert.deepEqual(await countVisits(others), [4, 5])
     await project.run("sleep 20")
-    assert.deepEqual(await countVisits(3002, 3003), [6, 7])
-    assert.equal(await project.run("docker compose ps --services --status exited"), "shop1")
-    assert.equal(await project.run(`docker compose stop >&2; docker wait ${project.prefix}-shop{2,3}-1`), "0\n0")
+    assert.deepEqual(await countVisits(others), [6, 7])
+    assert.equal(await project.run("docker compose ps --services --status exited"), `shop${dead}`)
+    await project.run("docker compose stop")
+    assert.equal(await project.run(`docker wait ${project.prefix}-shop{${others.join()}}-1`), "0\n0")
     await project.run("docker compose down --volumes")
   })
 }
@@ -59,7 +68,7 @@ export const checkImages = async (machine: Machine): Promise<void> => {
   await buildWithDocker(machine, "run", "run")
   const python = await buildWithDocker(machine, "python", "run/python")
   await repeatableStep(
-    "gunicorn serves under run/compose.yaml, also while a container stays dead",
+    "gunicorn serves under run/compose.yaml, also while the container that ran Redis stays dead",
     () => checkGunicorn(machine, python)
   )
 }

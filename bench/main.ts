@@ -61,7 +61,7 @@ const selectSections = (names: string): ReadonlyArray<Section> =>
     return section
   })
 
-/** Each section has arguments of its own. Those of the command line come later, and so win. */
+/** The manual's sections, each with its own arguments. Those of the command line come later, and so win. */
 const listManualSections = (): ReadonlyArray<Section> =>
   manualRuns.map(([name, ...own]) => {
     const section = byName.get(name!)!

@@ -43,7 +43,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   readonly #sessions: Sessions<L>
   readonly #shedding: Shedding<L>
   #calls = new Set<Pending<L>>()
-  readonly #copies = new CopySchedule()
+  readonly #copySchedule = new CopySchedule()
   /** The calls that wait for news of a node. */
   readonly #waiting = new Set<Pending<L>>()
   readonly #order = new WriteOrder<Pending<L>>((call) => {
@@ -102,7 +102,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
       return call
     }
     if (this.#started++ === 0) this.#nodes.begin(now)
-    if (this.#copies.isDue(this.#calls.size)) this.#calls = new Set(this.#calls)
+    if (this.#copySchedule.isDue(this.#calls.size)) this.#calls = new Set(this.#calls)
     this.#calls.add(call)
     call.generation = this.#credentials.generation
     if (job.footprint !== undefined) call.turn = this.#order.enter(call, job.footprint)

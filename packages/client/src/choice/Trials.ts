@@ -1,6 +1,7 @@
 /**
  * Limits the calls that go to other nodes when a node falls silent under this client's load. It is probably just slow,
- * and the others would forward thousands of copies to it. So single calls find out whether it has been replaced.
+ * and the others would forward thousands of copies to it. A trial is a single call that goes to another node, to find
+ * out whether the silent one has been replaced.
  */
 import type { Probed } from "./Job.ts"
 import type { KnownNode } from "./KnownNode.ts"

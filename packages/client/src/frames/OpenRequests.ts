@@ -49,7 +49,7 @@ export class OpenRequests {
   /** A request was added or abandoned. */
   readonly #onChange: () => void
   #all = new Map<number, Request>()
-  readonly #copies = new CopySchedule()
+  readonly #copySchedule = new CopySchedule()
   readonly #assembler = new Assembler()
   readonly #sessions = new SessionCache()
   #queue: Array<Request> = []
@@ -154,7 +154,7 @@ export class OpenRequests {
   }
 
   #add(one: Request): void {
-    if (this.#copies.isDue(this.#all.size)) this.#all = new Map(this.#all)
+    if (this.#copySchedule.isDue(this.#all.size)) this.#all = new Map(this.#all)
     this.#all.set(one.id, one)
     this.#queue.push(one)
     one.attempt.abandon = () => this.#abandon(one)

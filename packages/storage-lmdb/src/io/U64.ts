@@ -21,7 +21,7 @@ export const putU64 = (bytes: Uint8Array, at: number, value: number): number => 
   return putU32(bytes, putU32(bytes, at, value), value < twoTo32 ? 0 : value / twoTo32)
 }
 
-/** A small number stays a small integer to V8. A double would give the objects that hold it another layout. */
+/** Reads a u64, as a small integer if it fits. A double would give the objects that hold it another layout in V8. */
 export const getU64 = (bytes: Buffer, at: number): number => {
   const low = bytes.readInt32LE(at)
   const high = bytes.readUInt32LE(at + 4)

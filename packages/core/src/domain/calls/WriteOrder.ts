@@ -43,7 +43,7 @@ export class WriteOrder<W> {
   /** For each key, the latest turn that changes it, and the turns since then that read it. */
   #writers = new Map<string, Turn<W>>()
   readonly #readers = new Map<string, Set<Turn<W>>>()
-  readonly #copies = new CopySchedule()
+  readonly #copySchedule = new CopySchedule()
   #ranges: Array<readonly [KeyInterval, Turn<W>]> = []
   /** Turns that are being removed. A recursion would be as deep as the chain of a key is long. */
   readonly #leaving: Array<Turn<W>> = []
@@ -62,7 +62,7 @@ export class WriteOrder<W> {
   enter(write: W, footprint: Footprint): Turn<W> {
     const turn = new Turn(write, footprint)
     this.#count++
-    if (this.#copies.isDue(this.#writers.size)) this.#writers = new Map(this.#writers)
+    if (this.#copySchedule.isDue(this.#writers.size)) this.#writers = new Map(this.#writers)
     for (const [range, earlier] of this.#ranges) if (overlaps(footprint, range)) follow(turn, earlier)
     if (footprint.ranges.length > 0) this.#takeRanges(turn)
     for (const key of footprint.changed) {

@@ -4,7 +4,7 @@
  */
 import type { NodeState } from "../roles/NodeState.ts"
 
-/** In election timeouts. The failover from a frozen leader still fits into a call's default timeout. */
+/** The further wait, in election timeouts. The failover still fits into a call's default timeout. */
 const extraTimeouts = 1.5
 
 export const awaitsStarvedLeader = ({ election, isVoter, leader, now, parts }: NodeState): boolean =>

@@ -7,6 +7,7 @@ import type { LinkState } from "./LinkState.ts"
 import type { Prng } from "./Prng.ts"
 import type { Endpoint } from "./SimEndpoint.ts"
 import type { SimNetwork } from "./SimNetwork.ts"
+import { StarvedPeers } from "./StarvedPeers.ts"
 
 type FindLink = (from: string, to: string) => LinkState
 
@@ -75,11 +76,14 @@ export class ClosedLinks {
   private report(from: string, to: string, notBefore: number): void {
     const { faults, world } = this.network
     const [receiver, link] = [this.endpoints.get(to), this.link(from, to)]
-    if (receiver === undefined || link.isCut || !this.isReportedTo(to)) return
+    if (receiver === undefined || link.isCut) return
+    const forget = (): void => StarvedPeers.of({ network: this.network }).closed(receiver, from)
+    if (!this.isReportedTo(to)) return forget()
     const travelMs = Math.max(link.extraMs + faults.minDelayMs, notBefore - world.now)
     world.after(travelMs + this.random.exponential(faults.meanDelayMs), () => {
       receiver.host.arrive(() => {
         world.timeline.record(world.now, to, `the link to ${from} has closed`)
+        forget()
         receiver.linkClosed?.(from as NodeId)
       })
       world.drain()

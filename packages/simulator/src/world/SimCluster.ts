@@ -27,6 +27,7 @@ import type { SimHostOptions } from "./SimHost.ts"
 import { SimNetwork } from "./SimNetwork.ts"
 import { type AppLayer, SimNode } from "./SimNode.ts"
 import { SimWorld } from "./SimWorld.ts"
+import { StarvedPeers } from "./StarvedPeers.ts"
 
 /** The options of a `SimCluster`. */
 export interface SimClusterOptions<App = never> {
@@ -88,6 +89,8 @@ export class SimCluster<App = never> {
     this.view = new GlobalView(this.world)
     for (const invariant of allInvariants) this.view.add(invariant(this.view))
     this.network = new SimNetwork(this.world, this.view, options.features)
+    // Only a follower asks, and only when its election timeout is over.
+    StarvedPeers.of(this).onFound = () => this.view.coverage.happened("starved leader awaited")
     setLevel(this, readFirstLevel(options))
     const names = Array.from({ length: options.nodes ?? 3 }, (_, i) => `n${i + 1}`)
     const isFounded = options.begin !== "joined"

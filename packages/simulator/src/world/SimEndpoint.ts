@@ -19,13 +19,15 @@ import {
   type PeerIdentity,
   type PeerStanding,
   type PeerTraffic,
-  type PublicKey
+  type PublicKey,
+  type Timing
 } from "@distkv/core"
 import { Effect, type Scope } from "effect"
 import { ClosedLinks } from "./ClosedLinks.ts"
 import { readProgramLevel } from "./Levels.ts"
 import type { SimHost } from "./SimHost.ts"
 import type { SimNetwork } from "./SimNetwork.ts"
+import { StarvedPeers } from "./StarvedPeers.ts"
 
 /** The identity that a node announces when it opens a connection. */
 export interface Speaker {
@@ -55,9 +57,10 @@ export const publicKeyOf = (node: string): PublicKey => `ssh-sim ${node}` as Pub
 /** Interval at which a node dials its members, in simulated milliseconds. */
 const dialEveryMs = 500
 
-/** The callbacks that a node gives to its transport. */
+/** What a node gives to its transport. */
 interface Listener extends Pick<Endpoint, "linkClosed"> {
   readonly receive: (envelope: Envelope) => void
+  readonly timing?: Timing | undefined
 }
 
 class OpenEndpoint implements Endpoint {
@@ -81,7 +84,7 @@ class OpenEndpoint implements Endpoint {
     host: SimHost,
     identity: Identity,
     address: Address,
-    { linkClosed, receive }: Listener
+    { linkClosed, receive, timing }: Listener
   ) {
     this.network = network
     this.host = host
@@ -92,6 +95,7 @@ class OpenEndpoint implements Endpoint {
     this.linkClosed = linkClosed
     // Each process starts at a random id, so that late answers to a previous process match no call.
     this.nextCall = firstCallId + host.random.int(0, 2 ** 40)
+    if (timing !== undefined) StarvedPeers.of({ network }).open(this, timing)
     this.dial()
   }
 
@@ -143,6 +147,7 @@ class OpenEndpoint implements Endpoint {
   }
 
   get port(): OpenTransport {
+    const starvedPeers = StarvedPeers.of({ network: this.network })
     return {
       address: this.address,
       send: (to, message, claim) => {
@@ -150,7 +155,7 @@ class OpenEndpoint implements Endpoint {
         count(queued ? this.sent : this.dropped, to, 1)
         return queued
       },
-      flush: () => {},
+      flush: () => starvedPeers.notice(this),
       setMembership: (membership) => void (this.membership = membership),
       introduce: (own) => void (this.introduced = own),
       introductions: () => this.introductions(),
@@ -159,6 +164,7 @@ class OpenEndpoint implements Endpoint {
       traffic: () => this.traffic(),
       features: (id) => this.network.featuresBetween(this.identity.nodeId, id),
       level: (id) => readProgramLevel({ network: this.network }, id),
+      isStarved: (id) => starvedPeers.isStarved(this, id),
       call: (address, command, remainingMs) => this.call(address, command, remainingMs)
     }
   }

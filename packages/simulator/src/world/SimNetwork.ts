@@ -34,6 +34,7 @@ import type { Prng } from "./Prng.ts"
 import { type Endpoint, openEndpoint, publicKeyOf, type Speaker } from "./SimEndpoint.ts"
 import type { SimHost } from "./SimHost.ts"
 import type { SimWorld } from "./SimWorld.ts"
+import { StarvedPeers } from "./StarvedPeers.ts"
 
 /** Notified of every message when it is sent, before any faults, and when it is received. */
 export interface NetworkObserver {
@@ -84,6 +85,7 @@ export class SimNetwork {
     this.observer = observer
     this.random = world.random.fork("network")
     ClosedLinks.attach(this, this.endpoints, (from, to) => this.link(from, to))
+    StarvedPeers.attach(this, this.endpoints, (from, to) => this.link(from, to))
   }
 
   featuresBetween(a: NodeId, b: NodeId): number {
@@ -94,8 +96,8 @@ export class SimNetwork {
   transport(node: NodeId, address: string, host: SimHost): Transport["Service"] {
     return {
       publicKey: publicKeyOf(node),
-      open: (identity, receive, _timing, linkClosed) =>
-        openEndpoint(this, host, identity, address, { receive, linkClosed })
+      open: (identity, receive, timing, linkClosed) =>
+        openEndpoint(this, host, identity, address, { receive, timing, linkClosed })
     }
   }
 

@@ -124,7 +124,7 @@ const rareMeetings: ReadonlyArray<string> = [
   "SnapshotReply@Follower"
 ]
 
-/** Events of snapshots and members, reads of the past, and modified entries. */
+/** Events of snapshots, members and leaders, reads of the past, and modified entries. */
 const expectedHappenings: ReadonlyArray<string> = [
   "install",
   "install of a later generation",
@@ -135,6 +135,7 @@ const expectedHappenings: ReadonlyArray<string> = [
   ...modifyHappenings,
   ...leaseHappenings,
   "token revoked",
+  "starved leader awaited",
   ...lockHappenings,
   ...txnHappenings,
   ...watchHappenings

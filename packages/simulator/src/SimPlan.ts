@@ -72,7 +72,8 @@ export const faultClasses = [
   "bandwidth",
   "kill",
   "reset",
-  "throttleDisk"
+  "throttleDisk",
+  "starve"
 ] as const
 /** A kind of fault that a simulation can inject. */
 export type FaultClass = (typeof faultClasses)[number]

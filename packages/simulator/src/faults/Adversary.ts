@@ -9,6 +9,7 @@ import type { Prng } from "../world/Prng.ts"
 import type { SimCluster } from "../world/SimCluster.ts"
 import type { SimNode } from "../world/SimNode.ts"
 import { closedLinkFaults } from "./ClosedLinkFaults.ts"
+import { CpuFaults } from "./CpuFaults.ts"
 import { diskFaults } from "./DiskFaults.ts"
 import { linkFaults } from "./LinkFaults.ts"
 import { machineFaults } from "./MachineFaults.ts"
@@ -84,6 +85,7 @@ export class Adversary<App = never> {
     }
     const acts = Object.entries(all).filter(([name]) => this.plan.classes.has(name as FaultClass))
     if (acts.length > 0) this.next(acts)
+    if (this.plan.classes.has("starve")) new CpuFaults(this).planNext()
   }
 
   /** Stops causing faults. Existing faults remain until they are repaired. */

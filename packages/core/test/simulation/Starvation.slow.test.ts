@@ -87,9 +87,79 @@ describe("nodes that are short of CPU time", () => {
   it("fail over as fast as ever once they have recovered", () => {
     const { cluster, leader, starve } = start()
     starve(cluster.ids, 1400, 20_000)
+    // A leader announces its shortage for ten more election timeouts. The followers' own ends at once.
+    starve(followersOf(cluster), 600, 10_000)
     cluster.run(2000)
+    assert.strictEqual(cluster.leader(), leader)
     cluster.crash(leader)
     cluster.run(2100)
     assert.isTrue(cluster.leaderServes())
+  })
+
+  it("fail over at most one and a half election timeouts later just after the leader has recovered", () => {
+    const { cluster, leader, starve } = start()
+    starve(cluster.ids, 1400, 20_000)
+    cluster.run(2000)
+    cluster.crash(leader)
+    cluster.run(2100 + 1500)
+    assert.isTrue(cluster.leaderServes())
+  })
+})
+
+describe.each([1, 2, 3])("a leader that alone is short of CPU time (seed %i)", (seed) => {
+  /** Two election timeouts, one and a half more, and a heartbeat until a follower looks again. Then the election. */
+  const failoverMs = 3500 + 100 + 50
+
+  const startStarved = (): ReturnType<typeof start> => {
+    const started = start(seed)
+    const { cluster, leader, starve } = started
+    starve([leader], 200, 5000)
+    // The followers' timeouts begin with this write.
+    cluster.call(leader, set("k", "v"))
+    assert.strictEqual(cluster.leader(), leader)
+    return started
+  }
+
+  /** True if the leader is still the same after a pause that is longer than any usual election timeout. */
+  const survivesPause = (cluster: SimCluster, leader: string): boolean => {
+    const { elections } = cluster.view
+    cluster.pause(leader)
+    cluster.run(2300)
+    cluster.resume(leader)
+    cluster.run(2000)
+    return cluster.view.elections === elections && cluster.leader() === leader
+  }
+
+  const awaitSuccessor = (cluster: SimCluster, leader: string): void =>
+    cluster.until("another leader", () => cluster.leader() !== leader && cluster.leaderServes(), failoverMs)
+
+  // fails-with: campaigns-against-a-starved-leader
+  it("keeps the leadership through a pause of more than two election timeouts", () => {
+    const { cluster, leader } = startStarved()
+    assert.isTrue(survivesPause(cluster, leader))
+  })
+
+  it("loses it in such a pause once it has recovered", () => {
+    const { cluster, leader } = startStarved()
+    cluster.run(13_000)
+    assert.strictEqual(cluster.leader(), leader)
+    assert.isFalse(survivesPause(cluster, leader))
+  })
+
+  // fails-with: campaigns-against-a-starved-leader
+  it("is replaced at most one and a half election timeouts later than usual if it freezes for good", () => {
+    const { cluster, leader } = startStarved()
+    const frozenAt = cluster.now
+    cluster.pause(leader)
+    awaitSuccessor(cluster, leader)
+    assert.isAbove(cluster.now - frozenAt, 2400)
+  })
+
+  // The link to a frozen leader ends by itself, which would hide a wait without an end.
+  // fails-with: waits-for-a-starved-leader-for-ever
+  it("is replaced as soon if only its pings still arrive", () => {
+    const { cluster, leader } = startStarved()
+    cluster.network.filter = ({ from }) => from === leader ? "drop" : "deliver"
+    awaitSuccessor(cluster, leader)
   })
 })

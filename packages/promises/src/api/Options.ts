@@ -196,7 +196,10 @@ export interface NodeOptions extends StartOptions, HttpOptions {
    * gracefully even after `process.exit`. Default: true with `ephemeral`, and otherwise false.
    */
   readonly thread?: boolean | undefined
-  /** A follower starts an election after one to two times this duration without a leader. Default: 1 s. */
+  /**
+   * A follower starts an election after one to two times this duration without a leader, and up to 1.5 timeouts later
+   * if the leader was recently short of CPU time. Default: 1 s.
+   */
   readonly electionTimeout?: Duration | undefined
   /**
    * How often the leader sends heartbeats. Default: automatic, which is 100 ms, and three per election timeout in a

@@ -130,8 +130,11 @@ describe.each([1, 2, 3])("a leader that alone is short of CPU time (seed %i)", (
     return cluster.view.elections === elections && cluster.leader() === leader
   }
 
-  const awaitSuccessor = (cluster: SimCluster, leader: string): void =>
-    cluster.until("another leader", () => cluster.leader() !== leader && cluster.leaderServes(), failoverMs)
+  const measureFailover = (cluster: SimCluster, leader: string): number => {
+    const began = cluster.now
+    cluster.until("another leader", () => cluster.leader() !== leader && cluster.leaderServes())
+    return cluster.now - began
+  }
 
   // fails-with: campaigns-against-a-starved-leader
   it("keeps the leadership through a pause of more than two election timeouts", () => {
@@ -149,10 +152,10 @@ describe.each([1, 2, 3])("a leader that alone is short of CPU time (seed %i)", (
   // fails-with: campaigns-against-a-starved-leader
   it("is replaced at most one and a half election timeouts later than usual if it freezes for good", () => {
     const { cluster, leader } = startStarved()
-    const frozenAt = cluster.now
     cluster.pause(leader)
-    awaitSuccessor(cluster, leader)
-    assert.isAbove(cluster.now - frozenAt, 2400)
+    const ms = measureFailover(cluster, leader)
+    assert.isAbove(ms, 2400)
+    assert.isBelow(ms, failoverMs)
   })
 
   // The link to a frozen leader ends by itself, which would hide a wait without an end.
@@ -160,6 +163,6 @@ describe.each([1, 2, 3])("a leader that alone is short of CPU time (seed %i)", (
   it("is replaced as soon if only its pings still arrive", () => {
     const { cluster, leader } = startStarved()
     cluster.network.filter = ({ from }) => from === leader ? "drop" : "deliver"
-    awaitSuccessor(cluster, leader)
+    assert.isBelow(measureFailover(cluster, leader), failoverMs)
   })
 })

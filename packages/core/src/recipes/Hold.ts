@@ -90,19 +90,20 @@ const makeMonitor = (startAt: number, ended: Deferred.Deferred<End>, scope: Scop
 export const hold = Effect.fnUntraced(function*(
   queues: Queues,
   claim: Claim,
-  { timeout, ttl, wait }: Terms,
+  terms: Terms,
   scope: Scope.Closeable
 ): Effect.fn.Return<Hold, LockError | LockTimeout> {
   const { kv } = queues
+  const { timeout, ttl, wait } = terms
   const startedAt = yield* now
-  const deadline = startedAt + timeout
+  let deadline = startedAt + timeout
   const ended = yield* Deferred.make<End>()
   const overdue = (limit: () => number) => Effect.andThen(sleepUntil(limit), Effect.fail<End>("overdue"))
-  const enter = () => enterWithGrant(queues, claim, ttl, deadline, scope)
+  const enter = (extraMs: number) => enterWithGrant(queues, claim, ttl, deadline += extraMs, scope)
   const skips = yield* findTimeSkips
   // Where a test advances the time, waits must be exact, so none is held back.
   const mayWait = skips === null
-  const entered = yield* claim.prefix.startsWith(locksPrefix) ? queues.shedding.admit(timeout, mayWait, enter) : enter()
+  const entered = yield* claim.prefix.startsWith(locksPrefix) ? queues.shedding.admit(terms, mayWait, enter) : enter(0)
   const lease = entered?.lease ?? (yield* Scope.provide(grantLease(kv, ttl, deadline), scope))
   const loss = Effect.flatMap(Deferred.await(ended), (end) => toLockLost(claim, lease, end))
   if (skips !== null) {

@@ -78,12 +78,13 @@ export class Backlog {
     return latencyFactor * this.#latency.ms
   }
 
-  /** Returns the number to pass to `leave`, or 0 if the call must be refused. */
-  enter(now: number, timeoutMs: number): number {
+  /** Returns the number to pass to `leave`, or 0 if the call must be refused. Shedding begins only if it `mayBegin`. */
+  enter(now: number, timeoutMs: number, mayBegin: boolean = true): number {
     if (now > this.#emptiedAt) this.#idleMs += now - this.#emptiedAt
     this.#emptiedAt = Infinity
     if (now - this.#sampledAt >= sampleMs && this.#served > 0) this.#endSample(now)
-    if ((this.#grown >= growingSamples || now < this.#shedsUntil) && this.#refuses(now, timeoutMs)) return 0
+    const isAtRisk = (this.#grown >= growingSamples && mayBegin) || now < this.#shedsUntil
+    if (isAtRisk && this.#refuses(now, timeoutMs)) return 0
     if (this.#admitted === this.#admittedBefore && this.#latency.timedCall === 0) this.#timeNext(now)
     this.#open++
     this.#admittedAt = now

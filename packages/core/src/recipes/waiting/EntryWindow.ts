@@ -35,6 +35,7 @@ const maxWaitShare = { usual: 3 / 4, shedding: 1 / 4 }
 /** A contender that is entering its queue, or wants to. */
 export interface Entrant {
   readonly since: number
+  /** The time for waiting here and for entering together. */
   readonly timeoutMs: number
   state: "waiting" | "admitted" | "refused"
   resume: ((effect: Effect.Effect<void>) => void) | null
@@ -57,6 +58,8 @@ export class EntryWindow {
   #size = minWindow
   #busyUntil = -Infinity
   #enteredAt = 0
+  /** When the first waiting contender was called, as of the last sweep. */
+  #oldestSince = Infinity
   #isSweeping = false
   /** The shortest time between two sweeps since they began. */
   #shortestTurnMs = Infinity
@@ -90,6 +93,14 @@ export class EntryWindow {
     return at < this.#busyUntil
   }
 
+  /**
+   * True until a contender has waited here for half of this patience. Before that, the rate of a busy process cannot
+   * tell a burst from a flood, because it spends its time on the calls first, and on their answers later.
+   */
+  mayBeBurst(at: number, patienceMs: number): boolean {
+    return Math.max(0, at - this.#oldestSince) < patienceMs / 2 && !this.#backlog.isShedding(at, 0)
+  }
+
   get #needsSweeps(): boolean {
     return this.#waiting.size > 0 || this.#underWay >= minWindow
   }
@@ -113,6 +124,7 @@ export class EntryWindow {
       this.#resize(at)
       this.#widenIfBlocked(at, at - previous)
       this.#sweep(at)
+      this.#oldestSince = this.#waiting.values().next().value?.since ?? Infinity
       this.#isSweeping = this.#needsSweeps
       return this.#isSweeping ? this.#sweepAfter(at) : Effect.void
     })

@@ -7,6 +7,8 @@ import { Overloaded, type ServiceError } from "../../DistKvError.ts"
 import { monotonicMs } from "../../domain/Milliseconds.ts"
 import { Backlog, shedRetryMs } from "../../domain/overload/Backlog.ts"
 import { delayRefusals } from "../../domain/overload/PacedRefusals.ts"
+import { maxCallMs } from "../../domain/PeerMessage.ts"
+import type { Terms } from "../Arguments.ts"
 import { awaitDecision, type Entrant, EntryWindow } from "./EntryWindow.ts"
 
 /** It is below that of clients and nodes, so that the excess ends here. */
@@ -15,6 +17,11 @@ const waitShare = 1 / 10
 const lastingMs = 1500
 /** A busy process delays a refusal by this much for each other one. Immediate retries would take all its time. */
 const busyMsPerRefusal = 3
+
+/** A contender's patience is at most this many times its timeout, so that a flood without `wait` is shed too. */
+const maxPatience = 2
+
+type Limits = Pick<Terms, "timeout" | "wait">
 
 /** A flood gets thousands of these, so there is only one. */
 const tooMany = Effect.fail(
@@ -27,6 +34,7 @@ const tooMany = Effect.fail(
 export class LockShedding {
   #now = 0
   #timeoutMs = 0
+  #patienceMs = 0
   #refusing = 0
   /** The contenders that are entering, and since when there have been any. */
   #entering = 0
@@ -36,28 +44,43 @@ export class LockShedding {
   readonly #endRefusal = Effect.sync(() => this.#refusing--)
 
   /** Runs `request` unless `admit` would refuse it. Its scope and its claim would double the cost of that refusal. */
-  unlessShed<A, E, R>(timeoutMs: number, request: () => Effect.Effect<A, E, R>): Effect.Effect<A, E | Overloaded, R> {
+  unlessShed<A, E, R>(limits: Limits, request: () => Effect.Effect<A, E, R>): Effect.Effect<A, E | Overloaded, R> {
     if (this.#entering === 0) return request()
-    return Effect.clockWith((clock): Effect.Effect<A, E | Overloaded, R> =>
-      this.#backlog.refusesEarly(this.#now = monotonicMs(clock), timeoutMs) ? this.#refuse(timeoutMs) : request()
-    )
+    return Effect.clockWith((clock): Effect.Effect<A, E | Overloaded, R> => {
+      const timeoutMs = limits.timeout + this.#findPatience(limits, this.#now = monotonicMs(clock))
+      return this.#backlog.refusesEarly(this.#now, timeoutMs) ? this.#refuse(limits.timeout) : request()
+    })
   }
 
-  /** Lets a contender enter its queue, if it `mayWait` only when there is room. Its wait for the lock comes later. */
-  admit<A, E>(timeoutMs: number, mayWait: boolean, enter: () => Effect.Effect<A, E>): Effect.Effect<A, E | Overloaded> {
+  /**
+   * Lets a contender enter its queue, if it `mayWait` only when there is room. Its wait for the lock comes later.
+   * `enter` gets the milliseconds by which its deadline moves.
+   */
+  admit<A, E>(
+    limits: Limits,
+    mayWait: boolean,
+    enter: (extraMs: number) => Effect.Effect<A, E>
+  ): Effect.Effect<A, E | Overloaded> {
     return Effect.clockWith((clock) => {
-      const entrant: Entrant = { since: monotonicMs(clock), timeoutMs, state: "waiting", resume: null }
+      const since = monotonicMs(clock)
+      const patienceMs = this.#findPatience(limits, since)
+      const timeoutMs = limits.timeout + patienceMs
+      const entrant: Entrant = { since, timeoutMs, state: "waiting", resume: null }
       const proceed = (): Effect.Effect<A, E | Overloaded> => {
-        if (!mayWait || entrant.state === "admitted") return enter()
-        return entrant.state === "refused" ? tooMany : Effect.flatMap(awaitDecision(entrant), proceed)
+        if (!mayWait || entrant.state === "admitted") return enter(0)
+        return Effect.flatMap(
+          awaitDecision(entrant),
+          (): Effect.Effect<A, E | Overloaded> => entrant.state === "refused" ? tooMany : enter(patienceMs)
+        )
       }
       return Effect.acquireUseRelease(
         Effect.suspend(() => {
-          const number = this.#backlog.enter(this.#now = entrant.since, this.#timeoutMs = timeoutMs)
+          const mayBeBurst = this.#window.mayBeBurst(this.#now = since, this.#patienceMs = patienceMs)
+          const number = this.#backlog.enter(this.#now, this.#timeoutMs = timeoutMs, !mayBeBurst)
           if (number > 0 && this.#entering++ === 0) this.#busySince = this.#now
           return number > 0 && mayWait ? Effect.as(this.#window.join(entrant), number) : Effect.succeed(number)
         }),
-        (number) => number > 0 ? proceed() : this.#refuse(timeoutMs),
+        (number) => number > 0 ? proceed() : this.#refuse(limits.timeout),
         (number, exit) => {
           this.#now = monotonicMs(clock)
           this.#window.leave(entrant, Exit.isSuccess(exit), this.#now)
@@ -71,9 +94,15 @@ export class LockShedding {
   /** An attempt to enter has failed. */
   noteFailure(error: ServiceError): void {
     if (error._tag !== "Overloaded" || error.retryAfterMs < lastingMs) return
+    if (this.#window.mayBeBurst(this.#now, this.#patienceMs)) return
     // At the start of a burst, the refusal is due to earlier calls, and a retry may succeed.
     if (this.#now - this.#busySince < lastingMs && !this.#backlog.isShedding(this.#now, this.#timeoutMs)) return
     this.#backlog.noteMissedTurn(this.#now, this.#timeoutMs)
+  }
+
+  /** The part of its `wait` that is added to the `timeout` of a contender, if a busy process holds it back. */
+  #findPatience({ timeout, wait }: Limits, at: number): number {
+    return this.#window.isBusy(at) ? Math.min(wait, maxPatience * timeout, maxCallMs - timeout) : 0
   }
 
   #refuse(timeoutMs: number): Effect.Effect<never, Overloaded> {

@@ -10,7 +10,8 @@ const timeoutMs = 5000
 /** An answer takes `answerMs` for each of its `steps`, and then `workMs` of the process's time. */
 const startProcess = (
   costs: { readonly workMs: number; answerMs: number; readonly steps?: number },
-  timeout = timeoutMs
+  timeout = timeoutMs,
+  wait = 0
 ) => {
   const { world } = SimCluster.make({ nodes: 1, seed: 1 })
   const host = world.host("service")
@@ -27,7 +28,7 @@ const startProcess = (
       host.work(costs.workMs)
       seen.underWay--
     })
-    yield* Effect.catch(shedding.admit(timeout, true, () => enter), () => Effect.sync(() => seen.refused++))
+    yield* Effect.catch(shedding.admit({ timeout, wait }, true, () => enter), () => Effect.sync(() => seen.refused++))
   })
   const start = (count: number): void => {
     for (let i = 0; i < count; i++) calls.push(host.fork(contend(calls.length)))
@@ -53,6 +54,29 @@ it("a flood starts only about a second of work, in the order of its calls, and k
   assert.isAbove(5 * seen.entered.length, 0.8 * 10_000)
   assert.deepStrictEqual(seen.entered, seen.entered.toSorted((a, b) => a - b))
   assert.strictEqual(seen.entered.length + seen.refused, calls.length)
+})
+
+// fails-with: flood-without-wait-is-never-shed
+it("a flood without a limit on its wait is shed too, and each call ends within three timeouts", () => {
+  const { calls, offer, seen, world } = startProcess({ workMs: 5, answerMs: 10 }, timeoutMs, Infinity)
+  offer(20, 20_000)
+  const [enteredBefore, open] = [seen.entered.length, calls.length - seen.entered.length - seen.refused]
+  world.run(3 * timeoutMs)
+  assert.isBelow(open, 3000)
+  assert.isBelow(5 * seen.mostUnderWay, 1500)
+  assert.isAbove(5 * enteredBefore, 0.8 * 20_000)
+  assert.strictEqual(seen.entered.length + seen.refused, calls.length)
+})
+
+// fails-with: burst-of-locks-is-shed-by-an-estimate
+it("a burst whose first answers are slow is not taken for a flood", () => {
+  const costs = { workMs: 5, answerMs: 10 }
+  const { calls, offer, seen, world } = startProcess(costs, timeoutMs, Infinity)
+  costs.workMs = 50
+  offer(8, 2500)
+  costs.workMs = 5
+  world.run(3 * timeoutMs)
+  assert.strictEqual(seen.entered.length, calls.length)
 })
 
 // fails-with: slow-disk-closes-the-entry-window

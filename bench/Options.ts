@@ -61,7 +61,8 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
                    failover: some of killed, frozen
                    overload: rows such as client/lists, or all of one way or load, such as embedded or bursts
                    meter: some of get, get-follower, set, gets-64, sets-64, get-50k, set-50k, job, kv.get, kv.set,
-                   kv.sets-64, kv.get-50k, kv.set-50k, kv.queue, client.get, client.set, http.get, http.set, idle
+                   kv.sets-64, kv.get-50k, kv.set-50k, kv.queue, client.get, client.set, client.gets-64,
+                   client.sets-64, http.get, http.set, idle
   --at leader|all  etcd: the nodes that the clients call (default leader)
   --dir DIR        parent of the data directories (default: the system's temporary directory)
   --json FILE      file for the results (default bench/results/NAME.json, NAME-native.json with the addon;

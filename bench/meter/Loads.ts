@@ -125,10 +125,12 @@ const makeStep = (kv: Promises.DistKv, call: Call, { keys, value }: Data): Load[
 
 const callLeader = (call: Call, data: Data): StartLoad => async ({ leader }) => ({ step: makeStep(leader, call, data) })
 
-const callRemotely = (call: Call): StartLoad => async ({ connect, leader }) => {
+const callRemotely = (stepOf: (client: Promises.DistKv) => Load["step"]): StartLoad => async ({ connect, leader }) => {
   const client = await connect({ endpoints: [http.findUrl(leader)] })
-  return { step: makeStep(client, call, small), close: () => client.close() }
+  return { step: stepOf(client), close: () => client.close() }
 }
+
+const getAll = (kv: Promises.DistKv, { keys }: Data): Promise<unknown> => Promise.all(keys.map((key) => kv.get(key)))
 
 const setAll = (kv: Promises.DistKv, { keys, value }: Data): Promise<unknown> =>
   Promise.all(keys.map((key) => kv.set(key, value)))
@@ -182,8 +184,10 @@ export const loads: Readonly<Record<RowName, StartLoad>> = {
     const queue = follower.queue("mails")
     return runJobs(() => queue.add(mail), (handler) => queue.work(handler))
   },
-  "client.get": callRemotely("get"),
-  "client.set": callRemotely("set"),
+  "client.get": callRemotely((client) => makeStep(client, "get", small)),
+  "client.set": callRemotely((client) => makeStep(client, "set", small)),
+  "client.gets-64": callRemotely((client) => () => getAll(client, small)),
+  "client.sets-64": callRemotely((client) => () => setAll(client, small)),
   "http.get": sendAlone(http, "get", small),
   "http.set": sendAlone(http, "set", small),
   "idle": async () => ({ step: async () => {} })

@@ -17,6 +17,7 @@ const loneReads: Row = { steps: 300, everyMs: 2 }
 const loneWrites: Row = { steps: 300, everyMs: 3, writes: true }
 const largeReads: Row = { steps: 80, everyMs: 2 }
 const largeWrites: Row = { steps: 80, everyMs: 5, writes: true }
+const manyReads: Row = { steps: 60, everyMs: 4, calls: 64 }
 const manyWrites: Row = { steps: 60, everyMs: 6, calls: 64, writes: true }
 const jobs: Row = { steps: 60, everyMs: 20, writes: true }
 
@@ -24,7 +25,7 @@ const table = {
   "get": { ...loneReads, needs: "redis" },
   "get-follower": { ...loneReads, needs: "redis" },
   "set": { ...loneWrites, needs: "redis" },
-  "gets-64": { steps: 60, everyMs: 4, calls: 64, needs: "redis" },
+  "gets-64": { ...manyReads, needs: "redis" },
   "sets-64": { ...manyWrites, needs: "redis" },
   "get-50k": { ...largeReads, needs: "redis" },
   "set-50k": { ...largeWrites, needs: "redis" },
@@ -37,6 +38,8 @@ const table = {
   "kv.queue": jobs,
   "client.get": { ...loneReads, steps: 150, needs: "http" },
   "client.set": { ...loneWrites, steps: 150, needs: "http" },
+  "client.gets-64": { ...manyReads, needs: "http" },
+  "client.sets-64": { ...manyWrites, needs: "http" },
   "http.get": { ...loneReads, steps: 150, needs: "http" },
   "http.set": { ...loneWrites, steps: 150, needs: "http" },
   // A whole minute, since releases up to 0.6.0 greet their peers once in that time.

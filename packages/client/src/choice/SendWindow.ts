@@ -9,7 +9,7 @@
  * - Unless calls are being shed, those that start between two sweeps leave together. A slow disk takes a burst in one
  *   commit, but not in many small ones.
  */
-import type { Backlog } from "@distkv/core/internal/contract"
+import { type Backlog, partition } from "@distkv/core/internal/contract"
 import type { Probed } from "./Job.ts"
 import type { Pending } from "./Pending.ts"
 
@@ -116,8 +116,10 @@ export class SendWindow<L extends Probed> {
     return Math.max(minWindow, this.#served - before, before - earlier)
   }
 
+  /** The last mark up to that time. A busy client has 1,500 marks, and each sweep looks for several. */
   #findMark(latest: number): Mark | undefined {
-    return this.#marks.findLast(({ at }) => at <= latest)
+    const count = partition(this.#marks, ({ at }) => at <= latest)
+    return count === 0 ? undefined : this.#marks[count - 1]
   }
 
   #number(call: Pending<L>): void {

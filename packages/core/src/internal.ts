@@ -15,6 +15,7 @@ export {
   startSettings
 } from "./DistKvSettings.ts"
 export type { RedisCounters, RedisFinding, RedisStatus } from "./DistKvStatus.ts"
+export { putText, utf8Length } from "./domain/Bytes.ts"
 export { capture, wasHidden } from "./domain/calls/Capture.ts"
 export { findUnknownName } from "./domain/calls/Capture.ts"
 export { sideAfter, trunk } from "./domain/calls/NestedTxn.ts"

@@ -199,6 +199,18 @@ describe("a block of the history", () => {
   })
 })
 
+it("rows and blocks have their keys in UTF-8, whether these are short or long", () => {
+  const texts = ["k", "k".repeat(48), "k".repeat(49), "é", "😀/\u007f", "é".repeat(49)]
+  for (const key of texts as Array<Key>) {
+    const one: Entry = { ...entry, key }
+    const [keyBytes, row] = rowOf(one)
+    assert.deepStrictEqual(keyBytes, Buffer.from(key))
+    assert.deepStrictEqual(decodeRowUnsafe(key, keyBytes, row, row.length, () => undefined), one)
+    const event: HistoryEvent = { ...events[0]!, key, entry: one }
+    assert.deepStrictEqual(new HistoryBlock(...blockOf([event])).event(0, () => undefined), event)
+  }
+})
+
 describe("a small row", () => {
   const row = smallRow("name", Schema.Struct({ text: Schema.String, number: Schema.Int }))
 

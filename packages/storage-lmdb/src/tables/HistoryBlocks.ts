@@ -26,7 +26,7 @@
  * u32 and, unless the event that set it has that, its CRC-32 u32.
  */
 import type { Entry, HistoryEvent, PreviousEntry, Revision } from "@distkv/core"
-import { hasEnd, putEnd } from "@distkv/core/internal"
+import { hasEnd, putEnd, putText, utf8Length } from "@distkv/core/internal"
 import { crc32 } from "node:zlib"
 import { putU32, putU64 } from "../io/U64.ts"
 
@@ -150,7 +150,7 @@ export class BlockWriter {
    * and `before` out.
    */
   add(event: HistoryEvent, checksum: number | null, replaced: Replaced = elsewhere, before?: Revision): void {
-    const keyLength = Buffer.byteLength(event.key)
+    const keyLength = utf8Length(event.key)
     const size = sizeOfEvent(event, checksum !== null, keyLength) + sizeOfPast(replaced, before)
     if (this.end + size > this.block.length || this.largeBytes > maxLargeBytes) {
       this.flush()
@@ -218,8 +218,7 @@ const encodeEvent = (
     (checksum === null ? 0 : largeValue)
   bytes[start + 21] = 0
   bytes.writeUInt16LE(keyLength, start + 22)
-  bytes.write(event.key, start + eventHeaderBytes, keyLength, "utf8")
-  let at = start + eventHeaderBytes + keyLength
+  let at = putText(bytes, start + eventHeaderBytes, event.key, keyLength)
   if (entry !== null) at = encodeEntry(bytes, at, entry, checksum)
   if (previous !== null) at = encodeMetadata(bytes, at, previous)
   return at

@@ -3,6 +3,7 @@
  * than their content.
  */
 import type { Entry } from "@distkv/core"
+import { utf8Length } from "@distkv/core/internal"
 import { encodeRow, sizeOfRow } from "./StateRows.ts"
 
 const pieceBytes = 256 * 1024
@@ -16,7 +17,7 @@ export class RowArena {
    * null.
    */
   row(entry: Entry, checksum: number | null, use: (key: Buffer, row: Buffer) => void): void {
-    const keyLength = Buffer.byteLength(entry.key)
+    const keyLength = utf8Length(entry.key)
     const size = sizeOfRow(keyLength, entry)
     if (this.used + size > this.piece.length) {
       this.piece = Buffer.allocUnsafeSlow(Math.max(pieceBytes, size))

@@ -17,7 +17,7 @@
  * | end - 4 | 4 | CRC-32 of the key and everything before |
  */
 import type { Entry, Key, Revision } from "@distkv/core"
-import { getEnd, hasEnd, putEnd, untrustedData } from "@distkv/core/internal"
+import { getEnd, hasEnd, putEnd, putText, untrustedData } from "@distkv/core/internal"
 import { crc32 } from "node:zlib"
 import { getU64, putU64 } from "../io/U64.ts"
 import { kept, type Replaced } from "./HistoryBlocks.ts"
@@ -50,8 +50,7 @@ export const encodeRow = (
   entry: Entry,
   checksum: number | null
 ): number => {
-  arena.write(entry.key, start, keyLength, "utf8")
-  const row = start + keyLength
+  const row = putText(arena, start, entry.key, keyLength)
   const { value } = entry
   arena[row] = rowVersion
   arena[row + 1] = (hasEnd(entry) ? leased : 0) | (checksum === null ? 0 : large)

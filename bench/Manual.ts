@@ -14,10 +14,10 @@ export const manualRuns: ReadonlyArray<ReadonlyArray<string>> = [
   "etcd --rows put,get,fan-out,resume --clients 64",
   "workflows --rows workflows,queue",
   "failover --voters 3",
-  `overload --rows ${chartedRows.join(",")}`,
   "footprint --rows start",
-  "growth",
-  "ttl"
+  "growth --keys 3000000 --rounds 3",
+  "ttl",
+  `overload --rows ${chartedRows.join(",")}`
 ].map((line) => line.split(" "))
 
 /** A section skips a peer that is missing, which would leave gaps in the page. */

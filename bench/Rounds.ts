@@ -158,7 +158,7 @@ export const warmUp = async (contender: Contender, level: Level, seconds: number
 }
 
 /** A node is several times slower until its code is compiled, which takes a number of calls, not a time. */
-const warmCalls = 100_000
+const warmCalls = 300_000
 /** A slow load, such as one of large values or of locks, is warmed up for no longer than this. */
 const maxWarmSeconds = 20
 

@@ -1,6 +1,7 @@
 /** Projects that have installed a package with npm, as users do. */
-import { checkOut, readOutput, repository } from "@distkv/harness"
-import { cpSync, mkdirSync, readdirSync, writeFileSync } from "node:fs"
+import { atExit, checkOut, readOutput, repository } from "@distkv/harness"
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
+import { tmpdir } from "node:os"
 import { join } from "node:path"
 
 /** The release that this checkout is compared with. */
@@ -44,7 +45,15 @@ export const pack = async (root: string, to: string): Promise<Packed> => {
   return { distkv, promises: find(/^distkv-promises-\d.*\.tgz$/) }
 }
 
-export const packOwn = (to: string): Promise<Packed> => pack(repository, to)
+let own: Promise<Packed> | undefined
+
+/** Packs this checkout once for all sections, since that takes over a minute. */
+export const packOwn = (): Promise<Packed> => {
+  if (own !== undefined) return own
+  const to = mkdtempSync(join(tmpdir(), "distkv-packed-"))
+  atExit(() => rmSync(to, { recursive: true, force: true }))
+  return own = pack(repository, to)
+}
 
 export const packRelease = async (to: string, revision: string = release): Promise<Packed> => {
   const { remove, root } = checkOut(revision)

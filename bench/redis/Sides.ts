@@ -54,7 +54,7 @@ const makeInstaller = (source: string | undefined): (folder: string) => Promise<
   let project: string | undefined
   const findFile = async (to: string): Promise<string> => {
     if (source?.endsWith(".tgz")) return resolve(source)
-    return (await (source === undefined ? packOwn(to) : packRelease(to, source))).distkv
+    return (await (source === undefined ? packOwn() : packRelease(to, source))).distkv
   }
   return async (folder) => project ??= (await install(folder, await findFile(`${folder}-packed`), bullmq, ioredis)).root
 }

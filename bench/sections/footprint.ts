@@ -47,7 +47,7 @@ interface Run extends Projects {
 }
 
 const installAll = async (folder: string): Promise<Projects> => {
-  const [own, released] = [await packOwn(join(folder, "packed")), await packRelease(join(folder, "packed-release"))]
+  const [own, released] = [await packOwn(), await packRelease(join(folder, "packed-release"))]
   const isRedisThere = hasRedis()
   if (!isRedisThere) console.error("Redis is missing and skipped: apt-get install redis-server, or use --install")
   return {

@@ -33,7 +33,7 @@ const startInstalled = async (folder: string, file: string): Promise<Replicas> =
 }
 
 const starts: Readonly<Record<SideName, (folder: string, options: Options) => Promise<Replicas>>> = {
-  distkv: async (folder, { packed }) => startInstalled(folder, packed ?? (await packOwn(`${folder}-packed`)).distkv),
+  distkv: async (folder, { packed }) => startInstalled(folder, packed ?? (await packOwn()).distkv),
   release: async (folder, { against = lastRelease }) =>
     startInstalled(
       folder,

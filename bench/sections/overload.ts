@@ -32,7 +32,7 @@ const prepareProject = async (folder: string, { against, packed }: Options): Pro
   if (given !== undefined && existsSync(join(given, "node_modules", "distkv"))) return resolve(given)
   const file = given?.endsWith(".tgz")
     ? resolve(given)
-    : (await (given === undefined ? packOwn(`${folder}-packed`) : packRelease(`${folder}-packed`, given))).distkv
+    : (await (given === undefined ? packOwn() : packRelease(`${folder}-packed`, given))).distkv
   return (await install(folder, file)).root
 }
 

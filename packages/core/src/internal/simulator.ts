@@ -9,6 +9,7 @@ export { baseline, feature, ownLevel, toLevelField } from "../domain/Features.ts
 export { linkReach } from "../domain/HistoryEvent.ts"
 export { isWithin } from "../domain/KeyInterval.ts"
 export { findMember, foundedClusterId, hasFeature, levelOf, needsLink, voterIds } from "../domain/Membership.ts"
+export { defaultTimeoutMs } from "../domain/Milliseconds.ts"
 export { maxCallMs } from "../domain/PeerMessage.ts"
 export type { Role } from "../domain/Role.ts"
 export { sessionKey } from "../domain/SessionRow.ts"

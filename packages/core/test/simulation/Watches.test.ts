@@ -132,11 +132,11 @@ describe("after a member was lost in an upgrade, before the cluster began to kee
     assert.nestedPropertyVal(cluster.call(leader, begin), "value._tag", "Started")
   })
 
-  it("the simulated watcher goes on without them", () => {
+  it("the simulated watcher continues without them, and owes no changes until then", () => {
     const { cluster, leader } = loseMember()
     const { revision } = cluster.call(leader, set("k", "v"))
     const history = new History()
-    const place = { prefix: "k", previous: true, next: revision as number, at: null }
+    const place: History["watches"]["all"][number] = { prefix: "k", previous: true, next: revision, at: null }
     history.watches.all.push(place)
     const { host, id, runs, services } = cluster.node(leader)
     assert(host !== null && services !== null)
@@ -152,7 +152,10 @@ describe("after a member was lost in an upgrade, before the cluster began to kee
       nextSerial: () => 0
     }
     cluster.fork(leader, runWatcher(client, cluster.view.applied))
-    cluster.until("the change is delivered", () => place.next > revision, 30_000)
+    cluster.run(4900)
+    assert.deepStrictEqual([place.next, place.mayStillBegin?.()], [revision, true])
+    cluster.until("the change is delivered", () => place.next! > revision, 30_000)
+    assert.isFalse(place.mayStillBegin?.())
     assert.isFalse(place.previous)
   })
 })

@@ -3,6 +3,7 @@
  * order, and none is missing, whatever happens to the nodes.
  */
 import type { ServiceError } from "@distkv/core"
+import { defaultTimeoutMs } from "@distkv/core/internal/simulator"
 import { Effect, Exit, Stream } from "effect"
 import type { AppliedHistory } from "../invariants/state/AppliedHistory.ts"
 import type { ClientParts } from "./SimClient.ts"
@@ -33,10 +34,14 @@ export const runWatcher = (parts: ClientParts, applied: AppliedHistory): Effect.
     const { next, prefix, previous } = place
     const begin = next === null ? { initial: random.chance(0.7) } : { sinceRevision: next }
     const progress = random.chance(0.5) ? 50 : undefined
+    // A node's clock may run so slowly that this timeout outlasts the run.
+    let beginsUntil = previous ? parts.host.monotonicMs + defaultTimeoutMs : -Infinity
+    place.mayStillBegin = () => parts.host.monotonicMs <= beginsUntil
     return kv.watch({ prefix }, { ...begin, previous, progress }).pipe(
       Stream.take(random.int(1, 50)),
       Stream.runForEach((message) => {
         if (parts.host.isDead) return Effect.never
+        beginsUntil = -Infinity
         check.take(message)
         return pause
       }),

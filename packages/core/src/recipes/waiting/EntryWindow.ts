@@ -27,7 +27,7 @@ const blockedTurn = { minMs: 100, roomPerMs: 3 }
 /** If no contender has entered for this long, the store is unavailable, and each must learn why. */
 const outageMs = 2500
 /** With a shorter timeout, a contender has no time to wait, and shedding begins early enough. */
-const minTimeoutMs = 2000
+export const minTimeoutMs = 2000
 const minPortion = 64
 /** A contender is refused once it has waited for this share of its timeout. */
 const maxWaitShare = { usual: 3 / 4, shedding: 1 / 4 }

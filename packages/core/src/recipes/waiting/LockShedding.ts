@@ -9,7 +9,7 @@ import { Backlog, shedRetryMs } from "../../domain/overload/Backlog.ts"
 import { delayRefusals } from "../../domain/overload/PacedRefusals.ts"
 import { maxCallMs } from "../../domain/PeerMessage.ts"
 import type { Terms } from "../Arguments.ts"
-import { awaitDecision, type Entrant, EntryWindow } from "./EntryWindow.ts"
+import { awaitDecision, type Entrant, EntryWindow, minTimeoutMs } from "./EntryWindow.ts"
 
 /** It is below that of clients and nodes, so that the excess ends here. */
 const waitShare = 1 / 10
@@ -102,6 +102,8 @@ export class LockShedding {
 
   /** The part of its `wait` that is added to the `timeout` of a contender, if a busy process holds it back. */
   #findPatience({ timeout, wait }: Limits, at: number): number {
+    // Such contenders are not held back, so their flood would pass for a burst for ever.
+    if (timeout < minTimeoutMs) return 0
     return this.#window.isBusy(at) ? Math.min(wait, maxPatience * timeout, maxCallMs - timeout) : 0
   }
 

@@ -68,6 +68,18 @@ it("a flood without a limit on its wait is shed too, and each call ends within t
   assert.strictEqual(seen.entered.length + seen.refused, calls.length)
 })
 
+// fails-with: flood-with-a-short-timeout-is-never-shed
+it.each([[500, Infinity], [1000, 500]])("a busy process sheds a flood with timeout %d and wait %d", (timeout, wait) => {
+  const costs = { workMs: 0, answerMs: 10 }
+  const { occupy, offer, seen, world } = startProcess(costs, timeout, wait)
+  // From now on, the store answers one contender every 10 ms.
+  let freeAt = 0
+  Object.defineProperty(costs, "answerMs", { get: () => (freeAt = Math.max(freeAt, world.now) + 10) - world.now })
+  occupy(70)
+  offer(6, 4000)
+  assert.isBelow(seen.mostUnderWay, 200)
+})
+
 // fails-with: burst-of-locks-is-shed-by-an-estimate
 it("a burst whose first answers are slow is not taken for a flood", () => {
   const costs = { workMs: 5, answerMs: 10 }
@@ -119,8 +131,8 @@ it("in an outage, a busy process lets all contenders try", () => {
 })
 
 // fails-with: one-pause-closes-the-entry-window
-it("one pause of the process holds back no contender with a short timeout", () => {
-  const { host, offer, seen } = startProcess({ workMs: 0, answerMs: 300 }, 1000)
+it.each([0, Infinity])("one pause of the process holds back no contender with a short timeout (wait %d)", (wait) => {
+  const { host, offer, seen } = startProcess({ workMs: 0, answerMs: 300 }, 1000, wait)
   host.after(200, () => host.work(100))
   offer(5, 1000)
   assert.strictEqual(seen.longestWaitMs, 0)

@@ -20,6 +20,8 @@ const busyMsPerRefusal = 3
 
 /** A contender's patience is at most this many times its timeout, so that a flood without `wait` is shed too. */
 const maxPatience = 2
+/** A process notices only between its turns that it is still busy, and a turn can take this long. */
+const longTurnMs = 2000
 
 type Limits = Pick<Terms, "timeout" | "wait">
 
@@ -67,11 +69,8 @@ export class LockShedding {
       const timeoutMs = limits.timeout + patienceMs
       const entrant: Entrant = { since, timeoutMs, state: "waiting", resume: null }
       const proceed = (): Effect.Effect<A, E | Overloaded> => {
-        if (!mayWait || entrant.state === "admitted") return enter(0)
-        return Effect.flatMap(
-          awaitDecision(entrant),
-          (): Effect.Effect<A, E | Overloaded> => entrant.state === "refused" ? tooMany : enter(patienceMs)
-        )
+        if (!mayWait || entrant.state === "admitted") return enter(patienceMs)
+        return entrant.state === "refused" ? tooMany : Effect.flatMap(awaitDecision(entrant), proceed)
       }
       return Effect.acquireUseRelease(
         Effect.suspend(() => {
@@ -100,11 +99,11 @@ export class LockShedding {
     this.#backlog.noteMissedTurn(this.#now, this.#timeoutMs)
   }
 
-  /** The part of its `wait` that is added to the `timeout` of a contender, if a busy process holds it back. */
+  /** The part of its `wait` that is added to the `timeout` of a contender while its process is busy. */
   #findPatience({ timeout, wait }: Limits, at: number): number {
     // Such contenders are not held back, so their flood would pass for a burst for ever.
     if (timeout < minTimeoutMs) return 0
-    return this.#window.isBusy(at) ? Math.min(wait, maxPatience * timeout, maxCallMs - timeout) : 0
+    return this.#window.isBusy(at - longTurnMs) ? Math.min(wait, maxPatience * timeout, maxCallMs - timeout) : 0
   }
 
   #refuse(timeoutMs: number): Effect.Effect<never, Overloaded> {

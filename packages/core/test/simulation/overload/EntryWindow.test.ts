@@ -16,7 +16,7 @@ const startProcess = (
   const { world } = SimCluster.make({ nodes: 1, seed: 1 })
   const host = world.host("service")
   const shedding = new LockShedding()
-  const seen = { entered: [] as Array<number>, refused: 0, underWay: 0, mostUnderWay: 0, longestWaitMs: 0 }
+  const seen = { entered: [] as Array<number>, refused: 0, underWay: 0, mostUnderWay: 0, longestWaitMs: 0, extraMs: 0 }
   const calls: Array<Fiber.Fiber<unknown>> = []
   const contend = Effect.fnUntraced(function*(n: number) {
     const since = yield* now
@@ -28,7 +28,11 @@ const startProcess = (
       host.work(costs.workMs)
       seen.underWay--
     })
-    yield* Effect.catch(shedding.admit({ timeout, wait }, true, () => enter), () => Effect.sync(() => seen.refused++))
+    const admitted = shedding.admit({ timeout, wait }, true, (ms) => {
+      seen.extraMs = ms
+      return enter
+    })
+    yield* Effect.catch(admitted, () => Effect.sync(() => seen.refused++))
   })
   const start = (count: number): void => {
     for (let i = 0; i < count; i++) calls.push(host.fork(contend(calls.length)))
@@ -89,6 +93,19 @@ it("a burst whose first answers are slow is not taken for a flood", () => {
   costs.workMs = 5
   world.run(3 * timeoutMs)
   assert.strictEqual(seen.entered.length, calls.length)
+})
+
+// fails-with: long-turn-ends-the-patience
+it("a contender may use its wait only in a busy process, also after a turn of over a second", () => {
+  const { host, seen, start, world } = startProcess({ workMs: 0, answerMs: 3000 }, timeoutMs, Infinity)
+  start(40)
+  world.run(100)
+  assert.strictEqual(seen.extraMs, 0)
+  host.after(0, () => host.work(100))
+  host.after(200, () => host.work(1500))
+  host.after(201, () => start(1))
+  world.run(2000)
+  assert.strictEqual(seen.extraMs, 2 * timeoutMs)
 })
 
 // fails-with: slow-disk-closes-the-entry-window

@@ -49,7 +49,7 @@ export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "w
   ) =>
     Effect.flatMap(checkLockOptions(options, lockNames), (terms) =>
       queues.shedding.unlessShed(
-        terms,
+        terms.timeout,
         () => Effect.flatMap(claimLock(name, terms.permits), (claim) => take(claim, terms))
       ))
   return {

@@ -29,14 +29,15 @@ const outageMs = 2500
 /** With a shorter timeout, a contender has no time to wait, and shedding begins early enough. */
 export const minTimeoutMs = 2000
 const minPortion = 64
-/** A contender is refused once it has waited for this share of its timeout. */
+/** A contender is refused once it has waited for this share of its timeout and patience. */
 const maxWaitShare = { usual: 3 / 4, shedding: 1 / 4 }
 
 /** A contender that is entering its queue, or wants to. */
 export interface Entrant {
   readonly since: number
-  /** The time for waiting here and for entering together. */
   readonly timeoutMs: number
+  /** The time that is added to its timeout. */
+  readonly patienceMs: number
   state: "waiting" | "admitted" | "refused"
   resume: ((effect: Effect.Effect<void>) => void) | null
 }
@@ -94,11 +95,13 @@ export class EntryWindow {
   }
 
   /**
-   * True until a contender has waited here for half of this patience. Before that, the rate of a busy process cannot
-   * tell a burst from a flood, because it spends its time on the calls first, and on their answers later.
+   * True while the excess waits here, and has not used up most of this patience. The rate of a busy process cannot
+   * tell a burst from a flood sooner, because it spends its time on the calls first, and on their answers later. With
+   * an open window, the excess would wait in the store instead, in front of the renewals.
    */
   mayBeBurst(at: number, patienceMs: number): boolean {
-    return Math.max(0, at - this.#oldestSince) < patienceMs / 2 && !this.#backlog.isShedding(at, 0)
+    if (!this.isBusy(at) || this.#backlog.isShedding(at, 0)) return false
+    return Math.max(0, at - this.#oldestSince) < maxWaitShare.usual * patienceMs
   }
 
   get #needsSweeps(): boolean {
@@ -150,9 +153,9 @@ export class EntryWindow {
     let admissions = Math.max(minPortion, this.#size / 2)
     let refusals = admissions
     for (const entrant of this.#waiting) {
-      const { since, timeoutMs } = entrant
+      const { patienceMs, since, timeoutMs } = entrant
       const share = this.#backlog.isShedding(at, timeoutMs) ? maxWaitShare.shedding : maxWaitShare.usual
-      if (at - since <= share * timeoutMs) {
+      if (at - since <= share * (timeoutMs + patienceMs)) {
         if (!this.#hasRoom(entrant, at)) admissions = 0
         if (admissions-- > 0) this.#decide(entrant, "admitted")
       } else if (refusals-- > 0) {

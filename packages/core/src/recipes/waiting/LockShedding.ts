@@ -46,12 +46,11 @@ export class LockShedding {
   readonly #endRefusal = Effect.sync(() => this.#refusing--)
 
   /** Runs `request` unless `admit` would refuse it. Its scope and its claim would double the cost of that refusal. */
-  unlessShed<A, E, R>(limits: Limits, request: () => Effect.Effect<A, E, R>): Effect.Effect<A, E | Overloaded, R> {
+  unlessShed<A, E, R>(timeoutMs: number, request: () => Effect.Effect<A, E, R>): Effect.Effect<A, E | Overloaded, R> {
     if (this.#entering === 0) return request()
-    return Effect.clockWith((clock): Effect.Effect<A, E | Overloaded, R> => {
-      const timeoutMs = limits.timeout + this.#findPatience(limits, this.#now = monotonicMs(clock))
-      return this.#backlog.refusesEarly(this.#now, timeoutMs) ? this.#refuse(limits.timeout) : request()
-    })
+    return Effect.clockWith((clock): Effect.Effect<A, E | Overloaded, R> =>
+      this.#backlog.refusesEarly(this.#now = monotonicMs(clock), timeoutMs) ? this.#refuse(timeoutMs) : request()
+    )
   }
 
   /**
@@ -66,8 +65,8 @@ export class LockShedding {
     return Effect.clockWith((clock) => {
       const since = monotonicMs(clock)
       const patienceMs = this.#findPatience(limits, since)
-      const timeoutMs = limits.timeout + patienceMs
-      const entrant: Entrant = { since, timeoutMs, state: "waiting", resume: null }
+      const timeoutMs = limits.timeout
+      const entrant: Entrant = { since, timeoutMs, patienceMs, state: "waiting", resume: null }
       const proceed = (): Effect.Effect<A, E | Overloaded> => {
         if (!mayWait || entrant.state === "admitted") return enter(patienceMs)
         return entrant.state === "refused" ? tooMany : Effect.flatMap(awaitDecision(entrant), proceed)
@@ -79,7 +78,7 @@ export class LockShedding {
           if (number > 0 && this.#entering++ === 0) this.#busySince = this.#now
           return number > 0 && mayWait ? Effect.as(this.#window.join(entrant), number) : Effect.succeed(number)
         }),
-        (number) => number > 0 ? proceed() : this.#refuse(limits.timeout),
+        (number) => number > 0 ? proceed() : this.#refuse(timeoutMs),
         (number, exit) => {
           this.#now = monotonicMs(clock)
           this.#window.leave(entrant, Exit.isSuccess(exit), this.#now)
@@ -101,8 +100,10 @@ export class LockShedding {
 
   /** The part of its `wait` that is added to the `timeout` of a contender while its process is busy. */
   #findPatience({ timeout, wait }: Limits, at: number): number {
-    // Such contenders are not held back, so their flood would pass for a burst for ever.
+    // Contenders with a short timeout are not held back, so their flood would pass for a burst for ever.
     if (timeout < minTimeoutMs) return 0
+    // A short wait would save few bursts, and still delay the shedding of each flood.
+    if (wait < timeout) return 0
     return this.#window.isBusy(at - longTurnMs) ? Math.min(wait, maxPatience * timeout, maxCallMs - timeout) : 0
   }
 

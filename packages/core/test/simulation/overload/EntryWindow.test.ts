@@ -49,6 +49,12 @@ const startProcess = (
   return { calls, host, occupy, offer, seen, start, world }
 }
 
+/** From now on, the store answers one contender every 10 ms. */
+const slowDown = (costs: object, world: { readonly now: number }): void => {
+  let freeAt = 0
+  Object.defineProperty(costs, "answerMs", { get: () => (freeAt = Math.max(freeAt, world.now) + 10) - world.now })
+}
+
 // fails-with: flood-of-locks-enters-at-once, new-lock-passes-the-window
 it("a flood starts only about a second of work, in the order of its calls, and keeps the process at work", () => {
   const { calls, offer, seen, world } = startProcess({ workMs: 5, answerMs: 10 })
@@ -73,15 +79,29 @@ it("a flood without a limit on its wait is shed too, and each call ends within t
 })
 
 // fails-with: flood-with-a-short-timeout-is-never-shed
-it.each([[500, Infinity], [1000, 500]])("a busy process sheds a flood with timeout %d and wait %d", (timeout, wait) => {
-  const costs = { workMs: 0, answerMs: 10 }
-  const { occupy, offer, seen, world } = startProcess(costs, timeout, wait)
-  // From now on, the store answers one contender every 10 ms.
-  let freeAt = 0
-  Object.defineProperty(costs, "answerMs", { get: () => (freeAt = Math.max(freeAt, world.now) + 10) - world.now })
-  occupy(70)
-  offer(6, 4000)
-  assert.isBelow(seen.mostUnderWay, 200)
+it.each([[500, Infinity], [1000, 500], [1000, Infinity]])(
+  "a busy process sheds a flood with timeout %d and wait %d",
+  (timeout, wait) => {
+    const costs = { workMs: 0, answerMs: 10 }
+    const { occupy, offer, seen, world } = startProcess(costs, timeout, wait)
+    slowDown(costs, world)
+    occupy(70)
+    offer(6, 4000)
+    assert.isBelow(seen.mostUnderWay, 200)
+  }
+)
+
+// fails-with: open-window-passes-for-a-burst
+it.each([2000, Infinity])("a process that is busy now and then leaves no longer queue in a slow store (%d)", (wait) => {
+  const measure = (ms: number): number => {
+    const costs = { workMs: 0, answerMs: 10 }
+    const { host, offer, seen, world } = startProcess(costs, timeoutMs, ms)
+    slowDown(costs, world)
+    for (let at = 0; at < 8000; at += 2500) host.after(at + 300, () => host.work(80))
+    offer(6, 8000)
+    return seen.mostUnderWay
+  }
+  assert.isAtMost(measure(wait), 1.1 * measure(0))
 })
 
 // fails-with: burst-of-locks-is-shed-by-an-estimate

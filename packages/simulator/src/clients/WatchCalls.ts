@@ -47,6 +47,7 @@ export const runWatcher = (parts: ClientParts, applied: AppliedHistory): Effect.
       }),
       Effect.catch((error: ServiceError) => {
         if (parts.host.isDead) return Effect.never
+        beginsUntil = -Infinity
         if (lacksPast(error)) place.previous = false
         if (error._tag !== "Compacted") return Effect.sleep(50)
         if (place.next !== null && place.next > error.compactRevision) {

@@ -100,7 +100,7 @@ export class EntryWindow {
    * an open window, the excess would wait in the store instead, in front of the renewals.
    */
   mayBeBurst(at: number, patienceMs: number): boolean {
-    if (!this.isBusy(at) || this.#backlog.isShedding(at, 0)) return false
+    if (!this.isBusy(at) || at - this.#enteredAt > outageMs || this.#backlog.isShedding(at, 0)) return false
     return Math.max(0, at - this.#oldestSince) < maxWaitShare.usual * patienceMs
   }
 

@@ -2,6 +2,7 @@
 import { SimCluster } from "@distkv/simulator"
 import { assert, it } from "@effect/vitest"
 import { Effect, type Fiber } from "effect"
+import { Overloaded } from "../../../src/DistKvError.ts"
 import { now } from "../../../src/recipes/Store.ts"
 import { LockShedding } from "../../../src/recipes/waiting/LockShedding.ts"
 
@@ -102,6 +103,27 @@ it.each([2000, Infinity])("a process that is busy now and then leaves no longer 
     return seen.mostUnderWay
   }
   assert.isAtMost(measure(wait), 1.1 * measure(0))
+})
+
+// fails-with: outage-passes-for-a-burst
+it("a busy process sheds a flood without a limit on its wait if the store refuses everything", () => {
+  const { host, occupy, world } = startProcess({ workMs: 0, answerMs: 10 })
+  const shedding = new LockShedding()
+  const refusal = new Overloaded({ message: "refused", retryAfterMs: 2000 })
+  let admitted = 0
+  const enter = Effect.gen(function*() {
+    admitted++
+    for (let attempt = 0; attempt < 7; attempt++) {
+      shedding.noteFailure(refusal)
+      yield* Effect.sleep(refusal.retryAfterMs)
+    }
+    return yield* refusal
+  })
+  const contend = Effect.ignore(shedding.admit({ timeout: timeoutMs, wait: Infinity }, true, () => enter))
+  occupy(70)
+  for (let at = 0; at < 10_000; at += 5) host.after(at, () => host.fork(contend))
+  world.run(10_000)
+  assert.isBelow(admitted, 1000)
 })
 
 // fails-with: burst-of-locks-is-shed-by-an-estimate

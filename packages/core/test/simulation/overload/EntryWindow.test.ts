@@ -47,7 +47,7 @@ const startProcess = (
   const occupy = (ms = 100) => host.fork(Effect.forever(Effect.delay(Effect.sync(() => host.work(ms)), 1)))
   offer(1, 1000)
   world.run(2000)
-  return { calls, host, occupy, offer, seen, start, world }
+  return { calls, host, occupy, offer, seen, shedding, start, world }
 }
 
 /** From now on, the store answers one contender every 10 ms. */
@@ -107,8 +107,7 @@ it.each([2000, Infinity])("a process that is busy now and then leaves no longer 
 
 // fails-with: outage-passes-for-a-burst
 it("a busy process sheds a flood without a limit on its wait if the store refuses everything", () => {
-  const { host, occupy, world } = startProcess({ workMs: 0, answerMs: 10 })
-  const shedding = new LockShedding()
+  const { host, occupy, shedding, world } = startProcess({ workMs: 0, answerMs: 10 })
   const refusal = new Overloaded({ message: "refused", retryAfterMs: 2000 })
   let admitted = 0
   const enter = Effect.gen(function*() {
@@ -126,13 +125,12 @@ it("a busy process sheds a flood without a limit on its wait if the store refuse
   assert.isBelow(admitted, 1000)
 })
 
-// fails-with: burst-of-locks-is-shed-by-an-estimate
-it("a burst whose first answers are slow is not taken for a flood", () => {
-  const costs = { workMs: 5, answerMs: 10 }
-  const { calls, offer, seen, world } = startProcess(costs, timeoutMs, Infinity)
-  costs.workMs = 50
-  offer(8, 2500)
-  costs.workMs = 5
+// fails-with: one-refusal-sheds-a-burst-of-locks
+it("one refusal by the store does not turn a busy process's burst into a flood", () => {
+  const { calls, offer, seen, shedding, world } = startProcess({ workMs: 8, answerMs: 10 }, timeoutMs, Infinity)
+  offer(5, 2500)
+  shedding.noteFailure(new Overloaded({ message: "refused", retryAfterMs: 2000 }))
+  offer(5, 1500)
   world.run(3 * timeoutMs)
   assert.strictEqual(seen.entered.length, calls.length)
 })
@@ -144,8 +142,8 @@ it("a contender may use its wait only in a busy process, also after a turn of ov
   world.run(100)
   assert.strictEqual(seen.extraMs, 0)
   host.after(0, () => host.work(100))
-  host.after(200, () => host.work(1500))
-  host.after(201, () => start(1))
+  host.after(203, () => host.work(1500))
+  host.after(204, () => start(1))
   world.run(2000)
   assert.strictEqual(seen.extraMs, 2 * timeoutMs)
 })

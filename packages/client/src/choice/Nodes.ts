@@ -193,4 +193,5 @@ export class Nodes<L extends Probed> {
 
 export const unfit = 8
 
-const isExtra = ({ isSpare, isUnlisted }: KnownNode<Probed>): boolean => isSpare || isUnlisted
+/** True for a node that is closed once it is not needed. */
+export const isExtra = ({ isSpare, isUnlisted }: KnownNode<Probed>): boolean => isSpare || isUnlisted

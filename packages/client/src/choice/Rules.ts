@@ -1,7 +1,7 @@
 /** Decides the next step of one call. The functions change nothing. */
 import type { Probed } from "./Job.ts"
 import type { KnownNode } from "./KnownNode.ts"
-import { Nodes, unfit } from "./Nodes.ts"
+import { isExtra, Nodes, unfit } from "./Nodes.ts"
 import type { NodeAttempt, Pending } from "./Pending.ts"
 
 /** An attempt has a third of the time that was left to itself, or half of it if there is only one other node. */
@@ -15,7 +15,25 @@ const isUntried = <L extends Probed>(call: Pending<L>, node: KnownNode<L>, now: 
   call.failed?.includes(node) !== true && call.refused?.includes(node) !== true &&
   (!call.attempts.some((attempt) => attempt.node === node) || (call.kind !== "write" && node.isPatchy(now)))
 
-/** The best node that the call has not tried in this round, however bad; null if there is none. */
+/** The node with the fewest open attempts, among `best` and the others against which nothing speaks. */
+const findLeastLoaded = <L extends Probed>(
+  best: KnownNode<L>,
+  nodes: ReadonlyArray<KnownNode<L>>,
+  now: number
+): KnownNode<L> => {
+  let least = best
+  for (const node of nodes) {
+    if (node.attempts < least.attempts && node.canServe(true, now) && !node.isAvoided(now) && !isExtra(node)) {
+      least = node
+    }
+  }
+  return least
+}
+
+/**
+ * The best node that the call has not tried in this round, however bad; null if there is none. If that node is busy
+ * with this client's queue, new linearizable reads are spread, since a follower needs only an index from the leader.
+ */
 export const findNext = <L extends Probed>(
   call: Pending<L>,
   nodes: ReadonlyArray<KnownNode<L>>,
@@ -27,11 +45,12 @@ export const findNext = <L extends Probed>(
   for (const node of nodes) {
     const rank = Nodes.rank(node, call.job.needsLeader, now)
     if (rank >= bestRank || !(isFirst || isUntried(call, node, now))) continue
-    if (rank === 0) return node
     best = node
     bestRank = rank
+    if (rank === 0) break
   }
-  return best
+  if (best === null || !best.isBusy(now) || !isFirst) return best
+  return !call.isWrite && call.backlog !== null && call.job.needsLeader ? findLeastLoaded(best, nodes, now) : best
 }
 
 /** The time until an attempt must have company, even if nothing is wrong with its node. */

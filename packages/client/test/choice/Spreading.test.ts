@@ -1,0 +1,88 @@
+/** A client whose reads arrive faster than its leader serves them, while the followers have nothing to do. */
+import { assert, it } from "@effect/vitest"
+import type { LoadGroup } from "../../src/calls/Kinds.ts"
+import type { Kind } from "../../src/choice/Job.ts"
+import { Scene } from "./Scene.ts"
+
+const stepMs = 10
+
+/** Each node that answers probes serves one call in each step, in order. */
+const makeTraffic = (group: LoadGroup, kind: Kind = "read", roles: Scene["roles"] = {}) => {
+  const scene = new Scene({ a: "leader", b: "follower", c: "follower", ...roles })
+  let ends: Record<string, number> = {}
+  const start = (isRetried: boolean): void =>
+    void scene.chooser.start({
+      kind,
+      needsLeader: group !== "stale",
+      asksAll: false,
+      timeoutMs: 5000,
+      group,
+      send: (link, attempt) => {
+        attempt.isSent = true
+        link.attempts.push(attempt)
+      },
+      done: (failure) => {
+        const outcome = failure?._tag ?? "ok"
+        ends[outcome] = (ends[outcome] ?? 0) + 1
+        if (failure !== null && isRetried) scene.after(1, () => start(true))
+      }
+    })
+  const served = new Map<string, number>()
+  /** Starts so many calls in each step. Returns the outcomes of the calls that end meanwhile. */
+  const run = (ms: number, arrivals: number, isRetried = false): Partial<Record<string, number>> => {
+    ends = {}
+    for (let step = 1, started = 0; step <= ms / stepMs; step++) {
+      for (; started < step * arrivals; started++) start(isRetried)
+      scene.run(stepMs)
+      for (const { attempts, role, url } of scene.links) {
+        const next = served.get(url) ?? 0
+        if (role === null || next >= attempts.length) continue
+        served.set(url, next + 1)
+        attempts[next]!.succeed(null)
+      }
+    }
+    return ends
+  }
+  return { run, scene }
+}
+
+// fails-with: reads-stay-at-a-busy-leader
+it.each(["get", "getMany", "list"] as const)("the followers take the reads that the leader cannot (%s)", (group) => {
+  const { run } = makeTraffic(group)
+  assert.hasAllKeys(run(15_000, 2), ["ok"])
+  run(5000, 10)
+  assert.isAbove(run(5000, 10)["ok"]!, 0.9 * 1500)
+})
+
+// fails-with: reads-stay-at-a-busy-leader
+it("callers that retry are all served although the arrivals still need the whole leader", () => {
+  const { run } = makeTraffic("list")
+  const served = run(2500, 8, true)["ok"]! + run(15_000, 1, true)["ok"]!
+  assert.isAbove(served, 2000 + 1500 - 100)
+})
+
+// fails-with: reads-are-always-spread
+it("reads stay at a leader that keeps up, and return to it after an overload", () => {
+  const { run, scene } = makeTraffic("get")
+  run(3000, 0.9)
+  assert.hasAllKeys(scene.countAttempts(), ["a"])
+  run(3000, 5)
+  run(8000, 0.5)
+  const before = scene.countAttempts()
+  run(3000, 0.9)
+  assert.deepStrictEqual(scene.countAttempts(), { ...before, a: before["a"]! + 270 })
+})
+
+// fails-with: writes-are-spread, stale-reads-are-spread
+it.each([["set", "keyed"], ["stale", "read"]] as const)("calls of the group %s are not spread", (group, kind) => {
+  const { run, scene } = makeTraffic(group, kind)
+  assert.hasAllKeys(run(8000, 3), ["ok", "Overloaded"])
+  assert.hasAllKeys(scene.countAttempts(), ["a"])
+})
+
+// fails-with: reads-are-spread-to-a-silent-node
+it("a silent follower gets only the first few reads, which the others then serve", () => {
+  const { run, scene } = makeTraffic("list", "read", { c: null })
+  assert.hasAllKeys(run(15_000, 1.5), ["ok"])
+  assert.isBelow(scene.countAttempts()["c"] ?? 0, 100)
+})

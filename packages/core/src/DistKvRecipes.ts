@@ -15,7 +15,7 @@ export interface HoldOptions {
   readonly ttl?: DurationInput | undefined
   /**
    * The deadline for entering the queue, not for waiting in it. In a process that is short of CPU time, `lock` and
-   * `withLock` may add their `wait`, up to three timeouts in all. Default: 5 s; maximum: 60 s.
+   * `withLock` may take up to three timeouts. Default: 5 s; maximum: 60 s.
    */
   readonly timeout?: DurationInput | undefined
 }

@@ -110,9 +110,10 @@ export class EntryWindow {
 
   #hasRoom({ timeoutMs }: Entrant, at: number): boolean {
     if (timeoutMs < minTimeoutMs) return true
+    if (this.#underWay < this.#size || at >= this.#busyUntil) return true
     // Amid a flood, an open window would stall the process, and cause the next election.
-    const isOutage = at - this.#enteredAt > outageMs && !this.#backlog.isShedding(at, timeoutMs)
-    return this.#underWay < this.#size || at >= this.#busyUntil || isOutage
+    const isFlood = this.#backlog.isShedding(at, timeoutMs) || this.#oldestSince < this.#enteredAt - horizonMs
+    return at - this.#enteredAt > outageMs && !isFlood
   }
 
   #decide(entrant: Entrant, state: "admitted" | "refused"): void {

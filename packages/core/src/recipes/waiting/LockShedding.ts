@@ -68,7 +68,10 @@ export class LockShedding {
       const timeoutMs = limits.timeout
       const entrant: Entrant = { since, timeoutMs, patienceMs, state: "waiting", resume: null }
       const proceed = (): Effect.Effect<A, E | Overloaded> => {
-        if (!mayWait || entrant.state === "admitted") return enter(patienceMs)
+        if (!mayWait || entrant.state === "admitted") {
+          // With a short `wait`, the deadline moves by little more than the time for which the lock was held back.
+          return enter(patienceMs > 0 ? Math.min(patienceMs, limits.wait + monotonicMs(clock) - since) : 0)
+        }
         return entrant.state === "refused" ? tooMany : Effect.flatMap(awaitDecision(entrant), proceed)
       }
       return Effect.acquireUseRelease(
@@ -98,13 +101,15 @@ export class LockShedding {
     this.#backlog.noteMissedTurn(this.#now, this.#timeoutMs)
   }
 
-  /** The part of its `wait` that is added to the `timeout` of a contender while its process is busy. */
+  /**
+   * The most that is added to the `timeout` of a contender while its process is busy. Even a short `wait` gets a whole
+   * timeout: a lock that is held back costs nothing, so a loop makes its later calls sooner than their work allows.
+   */
   #findPatience({ timeout, wait }: Limits, at: number): number {
     // Contenders with a short timeout are not held back, so their flood would pass for a burst for ever.
     if (timeout < minTimeoutMs) return 0
-    // A short wait would save few bursts, and still delay the shedding of each flood.
-    if (wait < timeout) return 0
-    return this.#window.isBusy(at - longTurnMs) ? Math.min(wait, maxPatience * timeout, maxCallMs - timeout) : 0
+    if (!this.#window.isBusy(at - longTurnMs)) return 0
+    return Math.min(Math.max(wait, timeout), maxPatience * timeout, maxCallMs - timeout)
   }
 
   #refuse(timeoutMs: number): Effect.Effect<never, Overloaded> {

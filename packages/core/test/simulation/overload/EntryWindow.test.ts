@@ -93,16 +93,16 @@ it.each([[500, Infinity], [1000, 500], [1000, Infinity]])(
 )
 
 // fails-with: open-window-passes-for-a-burst
-it.each([2000, Infinity])("a process that is busy now and then leaves no longer queue in a slow store (%d)", (wait) => {
-  const measure = (ms: number): number => {
+it.each([0, Infinity])("a process that is busy now and then leaves no longer queue in a slow store (%d)", (wait) => {
+  const measure = (pauseMs: number): number => {
     const costs = { workMs: 0, answerMs: 10 }
-    const { host, offer, seen, world } = startProcess(costs, timeoutMs, ms)
+    const { host, offer, seen, world } = startProcess(costs, timeoutMs, wait)
     slowDown(costs, world)
-    for (let at = 0; at < 8000; at += 2500) host.after(at + 300, () => host.work(80))
+    for (let at = 0; at < 8000; at += 2500) host.after(at + 300, () => host.work(pauseMs))
     offer(6, 8000)
     return seen.mostUnderWay
   }
-  assert.isAtMost(measure(wait), 1.1 * measure(0))
+  assert.isAtMost(measure(80), 1.1 * measure(0))
 })
 
 // fails-with: outage-passes-for-a-burst
@@ -133,6 +133,25 @@ it("one refusal by the store does not turn a busy process's burst into a flood",
   offer(5, 1500)
   world.run(3 * timeoutMs)
   assert.strictEqual(seen.entered.length, calls.length)
+})
+
+// fails-with: short-wait-gets-no-patience
+it.each([0, 2000])("a burst of eight seconds' work enters although its wait is %d ms", (wait) => {
+  const { calls, offer, seen, world } = startProcess({ workMs: 8, answerMs: 10 }, timeoutMs, wait)
+  offer(7, 3000)
+  world.run(2 * timeoutMs)
+  assert.strictEqual(seen.entered.length, calls.length)
+  assert.isAtLeast(seen.extraMs, 0.8 * timeoutMs)
+})
+
+// fails-with: short-wait-doubles-the-timeout
+it("the deadline of a contender that is not held back moves only by its wait", () => {
+  const { host, seen, start, world } = startProcess({ workMs: 0, answerMs: 300 }, timeoutMs, 100)
+  start(40)
+  host.after(50, () => host.work(100))
+  host.after(500, () => start(1))
+  world.run(1000)
+  assert.strictEqual(seen.extraMs, 100)
 })
 
 // fails-with: long-turn-ends-the-patience
@@ -204,7 +223,7 @@ it("behind rare answers, waiting contenders are refused in portions and in time,
   start(32)
   world.run(500)
   start(500)
-  for (let at = 0; at < timeoutMs; at += 10) {
+  for (let at = 0; at < 2 * timeoutMs; at += 10) {
     const before = seen.refused
     world.run(10)
     assert.isAtMost(seen.refused - before, 64)
@@ -222,11 +241,11 @@ it("behind rare answers, waiting contenders are refused in portions and in time,
   assert.lengthOf(seen.entered, 32)
 })
 
-// fails-with: election-lets-the-flood-enter
-it("an outage amid a flood does not let the flood enter", () => {
+// fails-with: election-lets-the-flood-enter, early-election-lets-the-flood-enter
+it.each([4000, 10_000])("an outage after %d ms of a flood does not let the flood enter", (ms) => {
   const costs = { workMs: 5, answerMs: 10 }
   const { occupy, offer, seen } = startProcess(costs)
-  offer(20, 4000)
+  offer(20, ms)
   costs.answerMs = 60_000
   occupy()
   offer(20, 2000)

@@ -30,6 +30,8 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   link: L
   /** Null until the node reports, and after the connection is lost. */
   role: NodeRole | null = null
+  /** The cluster that the node has last named. */
+  clusterId: string | undefined = undefined
   /** The reason why the node is down; null while it is not. */
   failure: Failure | null = null
   /** The number of failures since the node last answered. */
@@ -221,7 +223,7 @@ export class KnownNode<L extends Probed> implements StreamCounts {
     this.failures = 0
     this.role = role
     if (role === "leaderless") this.#leaderlessAt = now
-    else if (clusterId !== undefined) this.#events.serves(clusterId)
+    else if (clusterId !== undefined) this.#events.serves(this.clusterId = clusterId)
     this.#events.changed()
   }
 }

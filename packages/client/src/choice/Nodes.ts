@@ -96,7 +96,8 @@ export class Nodes<L extends Probed> {
     else if (serving.length > 0) this.#sparePauseMs = leastPatienceMs
     if (!demand.livesOn && !demand.isStarved) return
     const leader = serving.find((node) => node.role === "leader" && !node.isAvoided(now))
-    if (leader === undefined) this.#survey(now, demand.isStarved)
+    // A busy leader's reads go to the followers too, so those must be known.
+    if (leader === undefined || leader.isBusy(now)) this.#survey(now, demand.isStarved)
     // Over HTTP, a node does not say by itself that it no longer leads.
     else if (this.all.length > 1) leader.probe(now, surveyMs)
     for (const source of this.#sources) {

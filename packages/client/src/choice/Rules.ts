@@ -15,7 +15,7 @@ const isUntried = <L extends Probed>(call: Pending<L>, node: KnownNode<L>, now: 
   call.failed?.includes(node) !== true && call.refused?.includes(node) !== true &&
   (!call.attempts.some((attempt) => attempt.node === node) || (call.kind !== "write" && node.isPatchy(now)))
 
-/** The node with the fewest open attempts, among `best` and the others against which nothing speaks. */
+/** The node with the fewest open attempts, among `best` and the known members of its cluster that can serve. */
 const findLeastLoaded = <L extends Probed>(
   best: KnownNode<L>,
   nodes: ReadonlyArray<KnownNode<L>>,
@@ -23,16 +23,15 @@ const findLeastLoaded = <L extends Probed>(
 ): KnownNode<L> => {
   let least = best
   for (const node of nodes) {
-    if (node.attempts < least.attempts && node.canServe(true, now) && !node.isAvoided(now) && !isExtra(node)) {
-      least = node
-    }
+    if (node.attempts >= least.attempts || node.role === null || node.clusterId !== best.clusterId) continue
+    if (node.canServe(true, now) && !node.isAvoided(now) && !isExtra(node)) least = node
   }
   return least
 }
 
 /**
  * The best node that the call has not tried in this round, however bad; null if there is none. If that node is busy
- * with this client's queue, new linearizable reads are spread, since a follower needs only an index from the leader.
+ * with this client's queue, new reads are spread unless they are stale ones, since a follower needs only an index from the leader.
  */
 export const findNext = <L extends Probed>(
   call: Pending<L>,

@@ -13,6 +13,8 @@ export class FakeLink implements Probed {
   /** The answer to probes; null if the node is silent. */
   role: NodeRole | null
   isClosed = false
+  /** Set if the node belongs to another cluster than the scene's. */
+  clusterId: string | undefined
   readonly #scene: Scene
 
   constructor(scene: Scene, url: string, listener: NodeListener) {
@@ -28,7 +30,10 @@ export class FakeLink implements Probed {
   }
 
   probe(): void {
-    this.#scene.after(1, () => this.role !== null && this.listener.reported(this.role, this.#scene.clusterId))
+    this.#scene.after(
+      1,
+      () => this.role !== null && this.listener.reported(this.role, this.clusterId ?? this.#scene.clusterId)
+    )
   }
 
   close(): void {

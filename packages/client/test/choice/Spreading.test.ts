@@ -1,14 +1,15 @@
 /** A client whose reads arrive faster than its leader serves them, while the followers have nothing to do. */
 import { assert, it } from "@effect/vitest"
 import type { LoadGroup } from "../../src/calls/Kinds.ts"
+import { Unreachable } from "../../src/calls/Unreachable.ts"
 import type { Kind } from "../../src/choice/Job.ts"
 import { Scene } from "./Scene.ts"
 
 const stepMs = 10
 
 /** Each node that answers probes serves one call in each step, in order. */
-const makeTraffic = (group: LoadGroup, kind: Kind = "read", roles: Scene["roles"] = {}) => {
-  const scene = new Scene({ a: "leader", b: "follower", c: "follower", ...roles })
+const makeTraffic = (group: LoadGroup, kind: Kind = "read") => {
+  const scene = new Scene({ a: "leader", b: "follower", c: "follower" })
   let ends: Record<string, number> = {}
   const start = (isRetried: boolean): void =>
     void scene.chooser.start({
@@ -81,8 +82,30 @@ it.each([["set", "keyed"], ["stale", "read"]] as const)("calls of the group %s a
 })
 
 // fails-with: reads-are-spread-to-a-silent-node
-it("a silent follower gets only the first few reads, which the others then serve", () => {
-  const { run, scene } = makeTraffic("list", "read", { c: null })
+it("a follower that falls silent gets only a few more reads, which the others then serve", () => {
+  const { run, scene } = makeTraffic("list")
+  run(3000, 1.9)
+  const before = scene.countAttempts()["c"]!
+  assert.isAbove(before, 50)
+  scene.link("c").role = scene.roles["c"] = null
   assert.hasAllKeys(run(15_000, 1.5), ["ok"])
-  assert.isBelow(scene.countAttempts()["c"] ?? 0, 100)
+  assert.isBelow(scene.countAttempts()["c"]! - before, 100)
+})
+
+// fails-with: failed-follower-is-forgotten
+it("a follower that was down takes reads again", () => {
+  const { run, scene } = makeTraffic("list")
+  run(1000, 0.5)
+  scene.link("c").listener.lost(new Unreachable({ message: "closed" }))
+  run(5000, 10)
+  assert.isAbove(run(5000, 10)["ok"]!, 0.9 * 1500)
+})
+
+// fails-with: reads-are-spread-to-another-cluster
+it("an endpoint of another cluster gets none of the reads", () => {
+  const { run, scene } = makeTraffic("list")
+  scene.start("read")
+  scene.link("c").clusterId = "c2"
+  run(10_000, 1.5)
+  assert.hasAllKeys(scene.countAttempts(), ["a", "b"])
 })

@@ -31,7 +31,7 @@ const findLeastLoaded = <L extends Probed>(
 
 /**
  * The best node that the call has not tried in this round, however bad; null if there is none. If that node is busy
- * with this client's queue, new reads are spread unless they are stale ones, since a follower needs only an index from the leader.
+ * with this client's queue, new reads that need the leader are spread, since a follower asks it only for an index.
  */
 export const findNext = <L extends Probed>(
   call: Pending<L>,

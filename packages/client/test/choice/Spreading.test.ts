@@ -65,13 +65,16 @@ it("callers that retry are all served although the arrivals still need the whole
 // fails-with: reads-are-always-spread
 it("reads stay at a leader that keeps up, and return to it after an overload", () => {
   const { run, scene } = makeTraffic("get")
-  run(3000, 0.9)
+  const runSmallBursts = (): void => {
+    for (let i = 0; i < 30; i++) assert.deepStrictEqual([run(10, 5), run(90, 0)], [{ ok: 1 }, { ok: 4 }])
+  }
+  runSmallBursts()
   assert.hasAllKeys(scene.countAttempts(), ["a"])
   run(3000, 5)
   run(8000, 0.5)
   const before = scene.countAttempts()
-  run(3000, 0.9)
-  assert.deepStrictEqual(scene.countAttempts(), { ...before, a: before["a"]! + 270 })
+  runSmallBursts()
+  assert.deepStrictEqual(scene.countAttempts(), { ...before, a: before["a"]! + 150 })
 })
 
 // fails-with: writes-are-spread, stale-reads-are-spread
@@ -89,7 +92,7 @@ it("a follower that falls silent gets only a few more reads, which the others th
   assert.isAbove(before, 50)
   scene.link("c").role = scene.roles["c"] = null
   assert.hasAllKeys(run(15_000, 1.5), ["ok"])
-  assert.isBelow(scene.countAttempts()["c"]! - before, 100)
+  assert.isBelow(scene.countAttempts()["c"]! - before, 12)
 })
 
 // fails-with: failed-follower-is-forgotten

@@ -242,7 +242,7 @@ it("behind rare answers, waiting contenders are refused in portions and in time,
 })
 
 // fails-with: election-lets-the-flood-enter, early-election-lets-the-flood-enter
-it.each([4000, 10_000])("an outage after %d ms of a flood does not let the flood enter", (ms) => {
+it.each([4000, 6000])("an outage after %d ms of a flood does not let the flood enter", (ms) => {
   const costs = { workMs: 5, answerMs: 10 }
   const { occupy, offer, seen } = startProcess(costs)
   offer(20, ms)
@@ -250,7 +250,7 @@ it.each([4000, 10_000])("an outage after %d ms of a flood does not let the flood
   occupy()
   offer(20, 2000)
   const before = seen.underWay
-  offer(20, 3000)
+  offer(20, 8000)
   assert.strictEqual(seen.underWay, before)
 })
 

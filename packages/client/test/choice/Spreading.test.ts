@@ -60,6 +60,7 @@ it("callers that retry are all served although the arrivals still need the whole
   const { run } = makeTraffic("list")
   const served = run(2500, 8, true)["ok"]! + run(15_000, 1, true)["ok"]!
   assert.isAbove(served, 2000 + 1500 - 100)
+  assert.strictEqual(served + (run(2000, 0, true)["ok"] ?? 0), 2000 + 1500)
 })
 
 // fails-with: reads-are-always-spread

@@ -11,10 +11,12 @@
  * - If a node can serve a call that may be repeated, the call is served once its turn has come.
  * - A `write` is sent to a second node only if the first certainly did not execute it.
  * - A write is sent only after earlier writes to its keys have ended, or behind them on a link that keeps the order.
+ * - No call ends with the answer of a node that has named another cluster than the chosen one.
  * - A failure says "not applied" only if no attempt can have taken effect, and "unknown" only if one was sent.
  */
 import { CopySchedule, type IdempotencyKey, Shutdown, WriteOrder } from "@distkv/core/internal/contract"
 import type { Failure } from "../calls/Link.ts"
+import { ChosenCluster } from "./ChosenCluster.ts"
 import { noteExpiry } from "./Expiry.ts"
 import type { Credentials, Job, Probed, Resolve, Timers } from "./Job.ts"
 import { type KnownNode, leastPatienceMs } from "./KnownNode.ts"
@@ -68,15 +70,15 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     this.#timers = timers
     this.#shedding = new Shedding(timers)
     this.#sessions = new Sessions(openSession, {
-      meetsOtherCluster,
       now: () => timers.now(),
       start: (job) => void this.start(job),
       release: (call) => this.#advance(call, timers.now()),
       fail: (call, failure) => this.#finish(call, failure, undefined)
     })
+    const cluster = new ChosenCluster({ meets: meetsOtherCluster, moved: () => this.#sessions.discardAll() })
     this.#nodes = new Nodes(endpoints, timers, {
       changed: () => this.#wake(),
-      serves: (clusterId) => this.#sessions.noteCluster(clusterId)
+      serves: (clusterId) => cluster.noteServing(clusterId, this.#nodes.all, timers.now())
     })
   }
 
@@ -140,6 +142,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
 
   succeeded(attempt: NodeAttempt<L>, result: unknown): void {
     const { call } = attempt
+    if (attempt.node.isForeign) return this.#ignoreAnswer(attempt)
     this.#wasServed = call.wasServed = attempt.node.hasServed = true
     attempt.end()
     for (const other of call.attempts) {
@@ -153,6 +156,10 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
 
   failed(attempt: NodeAttempt<L>, failure: Failure): void {
     const { call, node } = attempt
+    if (node.isForeign && judge(failure, false) === "final") {
+      attempt.isSent = false
+      return this.#ignoreAnswer(attempt)
+    }
     attempt.end()
     if (failure._tag === "Unreachable") {
       if (attempt.isSent) call.noteLoss(failure.message)
@@ -181,6 +188,12 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
       call.attempts.length === 0
     if (isOvertaken || (call.kind === "write" && call.doubt !== null)) this.#finish(call, failure, undefined)
     else this.#advance(call, now)
+  }
+
+  /** A node may name its cluster only together with its answer. Another cluster's answer counts as lost. */
+  #ignoreAnswer(attempt: NodeAttempt<L>): void {
+    attempt.abandon?.()
+    attempt.lose(attempt.node.failure!.message)
   }
 
   #begin(call: Pending<L>, now: number): void {

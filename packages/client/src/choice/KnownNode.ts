@@ -1,5 +1,6 @@
 /** The state of one link to one address, shared by all calls. All times are monotonic milliseconds. */
 import type { Failure, NodeListener, NodeRole } from "../calls/Link.ts"
+import { Unreachable } from "../calls/Unreachable.ts"
 import type { Address, Probed, StreamCounts, Timers } from "./Job.ts"
 
 /** The bounds of the time that an answer may take before the node is probed. */
@@ -20,7 +21,8 @@ const overtakenEchoMs = 10_000
 export interface NodeEvents {
   /** The node's state has changed, so that waiting calls may go on. */
   changed(): void
-  serves(clusterId: string): void
+  /** The node serves in this cluster. Returns the cluster that the client uses. */
+  serves(clusterId: string): string
 }
 
 export class KnownNode<L extends Probed> implements StreamCounts {
@@ -32,6 +34,8 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   role: NodeRole | null = null
   /** The cluster that the node has last named. */
   clusterId: string | undefined = undefined
+  /** True if that is not the cluster that the client uses. The node then counts as down. */
+  isForeign = false
   /** The reason why the node is down; null while it is not. */
   failure: Failure | null = null
   /** The number of failures since the node last answered. */
@@ -162,6 +166,14 @@ export class KnownNode<L extends Probed> implements StreamCounts {
     this.checkedAt = this.#timers.now()
   }
 
+  /** Keeps calls away from the node if it has last named another cluster than the chosen one. */
+  compareCluster(chosen: string): void {
+    const { clusterId = chosen, link } = this
+    this.isForeign = clusterId !== chosen
+    if (!this.isForeign) return
+    this.markDown(new Unreachable({ message: `${link.url} belongs to cluster ${clusterId} instead of ${chosen}` }))
+  }
+
   /** Replaces a link that hangs. Its streams fail, and continue at another node. */
   reset(failure: Failure): void {
     this.close()
@@ -204,7 +216,7 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   #hear(): void {
     this.#heardAt = this.#timers.now()
     this.isConnected = true
-    this.failure = null
+    if (!this.isForeign) this.failure = null
   }
 
   #report(role: NodeRole, clusterId: string | undefined, isAside: boolean): void {
@@ -216,14 +228,17 @@ export class KnownNode<L extends Probed> implements StreamCounts {
       const wanted = Math.min(mostPatienceMs, Math.max(leastPatienceMs, 2 * (now - probedAt)))
       this.patienceMs = (this.patienceMs + wanted) / 2
     }
+    if (role === "leaderless") this.#leaderlessAt = now
+    else if (clusterId !== undefined) this.compareCluster(this.#events.serves(this.clusterId = clusterId))
     if (!isAside) {
       this.probedAt = Infinity
       this.checkedAt = now
     }
-    this.failures = 0
-    this.role = role
-    if (role === "leaderless") this.#leaderlessAt = now
-    else if (clusterId !== undefined) this.#events.serves(this.clusterId = clusterId)
+    if (!this.isForeign) {
+      this.failure = null
+      this.failures = 0
+      this.role = role
+    }
     this.#events.changed()
   }
 }

@@ -15,7 +15,7 @@ const isUntried = <L extends Probed>(call: Pending<L>, node: KnownNode<L>, now: 
   call.failed?.includes(node) !== true && call.refused?.includes(node) !== true &&
   (!call.attempts.some((attempt) => attempt.node === node) || (call.kind !== "write" && node.isPatchy(now)))
 
-/** The node with the fewest open attempts, among `best` and the known members of its cluster that can serve. */
+/** The node with the fewest open attempts, among `best` and the known nodes that can serve. */
 const findLeastLoaded = <L extends Probed>(
   best: KnownNode<L>,
   nodes: ReadonlyArray<KnownNode<L>>,
@@ -23,7 +23,7 @@ const findLeastLoaded = <L extends Probed>(
 ): KnownNode<L> => {
   let least = best
   for (const node of nodes) {
-    if (node.attempts >= least.attempts || node.role === null || node.clusterId !== best.clusterId) continue
+    if (node.attempts >= least.attempts || node.role === null) continue
     if (node.canServe(true, now) && !node.isAvoided(now) && !isExtra(node)) least = node
   }
   return least
@@ -75,6 +75,7 @@ export const isWorthSending = <L extends Probed>(
   wasServed: boolean,
   now: number
 ): boolean => {
+  if (node.isForeign) return false
   const isFit = Nodes.rank(node, call.job.needsLeader, now) < unfit
   // One probe finds out when the node is back, instead of thousands of calls.
   if (!isFit && wasServed && node.failure?._tag === "Unreachable") return false

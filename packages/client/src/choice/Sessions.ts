@@ -22,7 +22,6 @@ export type OpenSession<L> = (link: L, attempt: Attempt) => void
 
 /** The members of the chooser that sessions use. */
 export interface SessionHost<L extends Probed> {
-  meetsOtherCluster(before: string, now: string): void
   now(): number
   start(job: Job<L>): void
   /** The write has its number, or goes without one. */
@@ -68,7 +67,6 @@ export class Sessions<L extends Probed> {
   #isOpening = false
   #isReleasing = false
   #refusedUntil = -Infinity
-  #clusterId: string | undefined
 
   constructor(open: OpenSession<L>, host: SessionHost<L>) {
     this.#open = open
@@ -103,12 +101,8 @@ export class Sessions<L extends Probed> {
   }
 
   /** In another cluster, the same ids name the sessions of other clients. */
-  noteCluster(clusterId: string): void {
-    const before = this.#clusterId
-    this.#clusterId = clusterId
-    if (before === undefined || before === clusterId) return
+  discardAll(): void {
     this.#sessions = []
-    this.#host.meetsOtherCluster(before, clusterId)
   }
 
   /** Returns false if the write must wait. */

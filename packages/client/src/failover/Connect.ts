@@ -40,7 +40,8 @@ export const connectTo = Effect.fnUntraced(function*(
     reported.add(before).add(now)
     Effect.runForkWith(context)(Effect.logWarning(
       `distkv's client has met cluster ${now} instead of ${before}. Either the cluster was restored or founded anew, ` +
-        "and may lack earlier writes, leases and locks, or the endpoints belong to different clusters"
+        "and may lack earlier writes, leases and locks, or the endpoints belong to different clusters. " +
+        `The client stays with ${before} for as long as that serves`
     ))
   }
   // All endpoints share their credentials.

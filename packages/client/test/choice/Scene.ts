@@ -55,6 +55,8 @@ export class Scene {
   /** For new links. */
   sendsSeparately = false
   clusterId = "c1"
+  /** The other clusters that the chooser has reported. */
+  readonly metClusters = new Set<string>()
   time = 0
   #timers: Array<{ readonly at: number; readonly action: () => void }> = []
 
@@ -67,7 +69,7 @@ export class Scene {
     this.chooser = new Chooser(endpoints, this, this.credentials, (link, attempt) => {
       attempt.isSent = true
       link.openings.push(attempt)
-    })
+    }, (_, other) => this.metClusters.add(other))
   }
 
   now(): number {

@@ -52,8 +52,10 @@ it("no number pushes an open write out of its session's window", () => {
 
 // fails-with: client-keeps-sessions-of-another-cluster
 it("the sessions of one cluster are not used in another", () => {
-  const { a, scene } = begin()
+  const { a, b, scene } = begin()
   a.listener.reported("leader", "c1")
+  a.listener.reported("leader", "c2")
+  b.listener.reported("follower", "c2")
   a.listener.reported("leader", "c2")
   scene.start("numbered")
   assert.deepStrictEqual([a.attempts.length, a.openings.length], [1, 2])

@@ -105,11 +105,25 @@ it("a follower that was down takes reads again", () => {
   assert.isAbove(run(5000, 10)["ok"]!, 0.9 * 1500)
 })
 
-// fails-with: reads-are-spread-to-another-cluster
+// fails-with: client-uses-any-cluster
 it("an endpoint of another cluster gets none of the reads", () => {
   const { run, scene } = makeTraffic("list")
   scene.start("read")
   scene.link("c").clusterId = "c2"
   run(10_000, 1.5)
   assert.hasAllKeys(scene.countAttempts(), ["a", "b"])
+})
+
+// fails-with: client-uses-any-cluster
+it("nor does a first endpoint that has returned as the leader of another cluster", () => {
+  const { run, scene } = makeTraffic("list")
+  run(100, 0.5)
+  const a = scene.link("a")
+  scene.link("b").role = "leader"
+  a.listener.lost(new Unreachable({ message: "closed" }))
+  scene.link("b").listener.reported("leader", "c1")
+  a.clusterId = "c2"
+  const before = a.attempts.length
+  assert.hasAllKeys(run(10_000, 1.5), ["ok"])
+  assert.deepStrictEqual([a.attempts.length, [...scene.metClusters]], [before, ["c2"]])
 })

@@ -1,0 +1,137 @@
+/** A client whose endpoints do not all belong to one cluster. */
+import { OutcomeUnknown, SessionExpired } from "@distkv/core"
+import { assert, it } from "@effect/vitest"
+import type { NodeRole } from "../../src/calls/Link.ts"
+import { Unreachable } from "../../src/calls/Unreachable.ts"
+import { type FakeLink, Scene } from "./Scene.ts"
+
+const closed = new Unreachable({ message: "closed" })
+
+const report = (link: FakeLink, role: NodeRole, clusterId = "c1"): void => {
+  Object.assign(link, { role, clusterId })
+  link.listener.reported(role, clusterId)
+}
+
+const stop = (scene: Scene, link: FakeLink): void => {
+  link.role = scene.roles[link.url] = null
+  link.listener.lost(closed)
+}
+
+/** The client has been served by the cluster c1, and knows the roles of its three nodes. */
+const begin = (leader: "a" | "b") => {
+  const scene = new Scene({ a: "follower", b: "follower", c: "follower", [leader]: "leader" })
+  for (let i = 0; i < 3; i++) scene.start("read")
+  for (const link of scene.links) report(link, link.role!)
+  for (const attempt of scene.link("a").attempts.splice(0)) attempt.succeed(null)
+  return { scene, a: scene.link("a"), b: scene.link("b"), c: scene.link("c") }
+}
+
+// fails-with: client-uses-any-cluster
+it("stays with its cluster and its session, although the first endpoint leads another cluster", () => {
+  const { a, b, scene } = begin("b")
+  scene.start("numbered")
+  b.openings[0]!.succeed({ session: "7" })
+  report(a, "leader", "c2")
+  a.listener.heard()
+  scene.start("numbered")
+  scene.start("read")
+  assert.deepStrictEqual([scene.countAttempts(), b.openings.length, [...scene.metClusters]], [{ b: 3 }, 1, ["c2"]])
+})
+
+// fails-with: client-leaves-in-an-election, client-adds-up-outages
+it("waits for each election of its cluster", () => {
+  const { a, b, c, scene } = begin("b")
+  report(a, "leader", "c2")
+  for (let i = 0; i < 3; i++) {
+    for (const link of [b, c]) report(link, "leaderless")
+    const read = scene.start("read")
+    scene.run(2500)
+    report(c, "leader")
+    scene.run(20)
+    c.attempts.at(-1)!.succeed("own")
+    assert.deepStrictEqual([read.result, a.attempts.length], ["own", 0])
+  }
+})
+
+it("uses a node again that has rejoined its cluster", () => {
+  const { a, b, scene } = begin("b")
+  report(a, "leader", "c2")
+  report(b, "follower")
+  report(a, "leader")
+  scene.start("read")
+  assert.deepStrictEqual(scene.countAttempts(), { a: 1 })
+})
+
+it("follows a restore at once if no node of its cluster is left", () => {
+  const { a, b, c, scene } = begin("b")
+  for (const link of [a, b, c]) stop(scene, link)
+  report(a, "leader", "c2")
+  scene.start("read")
+  assert.deepStrictEqual(scene.countAttempts(), { a: 1 })
+})
+
+// fails-with: client-never-follows-a-restore
+it.each(["leaderless", null] as const)("follows a restore within a deadline beside a leftover node (%s)", (role) => {
+  const { a, b, c, scene } = begin("b")
+  stop(scene, b)
+  if (role === null) c.role = null
+  else report(c, role)
+  scene.roles["c"] = role
+  report(a, "leader", "c2")
+  const read = scene.start("read")
+  scene.run(4000)
+  a.attempts[0]!.succeed("restored")
+  assert.strictEqual(read.result, "restored")
+})
+
+// fails-with: client-returns-to-the-old-cluster
+it("does not return to a frozen leader from before the restore", () => {
+  const { a, b, c, scene } = begin("a")
+  a.role = scene.roles["a"] = null
+  stop(scene, c)
+  report(b, "leader", "c2")
+  scene.start("read")
+  scene.run(4000)
+  b.attempts[0]!.succeed(null)
+  for (let i = 0; i < 10; i++) {
+    scene.run(1000)
+    a.listener.heard()
+    const before = a.attempts.length
+    scene.start("read")
+    assert.strictEqual(a.attempts.length, before)
+    b.attempts.at(-1)!.succeed(null)
+  }
+})
+
+// fails-with: client-believes-another-cluster
+it("repeats a read, and closes its stream, if the answer comes from another cluster", () => {
+  const { a, b, scene } = begin("a")
+  const read = scene.start("read")
+  let closings = 0
+  a.attempts[0]!.abandon = () => void closings++
+  report(a, "leader", "c2")
+  a.attempts[0]!.succeed("foreign")
+  b.attempts[0]!.succeed("own")
+  assert.deepStrictEqual([read.result, closings], ["own", 1])
+})
+
+// fails-with: client-believes-another-cluster
+it("does not acknowledge a write that another cluster has executed", () => {
+  const { a, scene } = begin("a")
+  const write = scene.start("write")
+  report(a, "leader", "c2")
+  a.attempts[0]!.succeed("foreign")
+  assert.deepStrictEqual(write.failure, new OutcomeUnknown({ message: "a belongs to cluster c2 instead of c1" }))
+})
+
+// fails-with: client-believes-a-foreign-refusal
+it("sends a write to its own cluster, with the same number, if another has refused it", () => {
+  const { a, b, scene } = begin("a")
+  const write = scene.start("numbered")
+  a.openings[0]!.succeed({ session: "7" })
+  report(a, "leader", "c2")
+  a.attempts[0]!.fail(new SessionExpired({ message: "expired", session: "7", sequence: "1" }))
+  assert.deepStrictEqual(b.attempts[0]?.idempotencyKey, { session: "7", sequence: 1 })
+  b.attempts[0]!.succeed("own")
+  assert.strictEqual(write.result, "own")
+})

@@ -520,7 +520,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: bad, queue: mail }
             exp_annotations:
-              summary: "A handler of the queue mail goes on after its timeout."
+              summary: "A handler of the queue mail is still running after its timeout."
               description: "distkv queues NAME --hung names its job. Cancel that to free the slot."
 
   # A job keeps failing, while a busy queue always has some first retry.
@@ -574,7 +574,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, job: bad, instance: n1 }
             exp_annotations:
-              summary: "n1 cannot serve Redis' clients."
+              summary: "n1 cannot serve Redis clients."
               description: "distkv status says why."
       - { alertname: DistkvRedisUnavailable, eval_time: 25m, exp_alerts: [] }
 
@@ -610,7 +610,7 @@ tests:
         exp_alerts:
           - exp_labels: { severity: warning, job: bad }
             exp_annotations:
-              summary: "Redis' memory is over 80 % full, and at its limit writes get OOM."
+              summary: "The memory for Redis keys is over 80 % full, and at its limit writes get OOM."
               description: "distkv status names the largest prefix. If BullMQ keeps finished jobs, set removeOnComplete and call queue.clean."
       - { alertname: DistkvRedisMemoryNearlyFull, eval_time: 25m, exp_alerts: [] }
 

@@ -285,7 +285,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "A handler of the queue {{ $labels.queue }} goes on after its timeout."
+          summary: "A handler of the queue {{ $labels.queue }} is still running after its timeout."
           description: "distkv queues NAME --hung names its job. Cancel that to free the slot."
 
       - alert: DistkvJobKeepsFailing
@@ -315,7 +315,7 @@ groups:
         for: 2m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} cannot serve Redis' clients."
+          summary: "{{ $labels.instance }} cannot serve Redis clients."
           description: "distkv status says why."
 
       - alert: DistkvRedisRefusesWrites
@@ -333,7 +333,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Redis' memory is over 80 % full, and at its limit writes get OOM."
+          summary: "The memory for Redis keys is over 80 % full, and at its limit writes get OOM."
           description: "distkv status names the largest prefix. If BullMQ keeps finished jobs, set removeOnComplete and call queue.clean."
 
       - alert: DistkvRedisEvictsSessionsOrJobs

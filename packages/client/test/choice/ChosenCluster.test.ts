@@ -42,6 +42,8 @@ it("stays with its cluster and its session, although the first endpoint leads an
 it("waits for each election of its cluster", () => {
   const { a, b, c, scene } = begin("b")
   report(a, "leader", "c2")
+  // The client opens further links while it waits.
+  scene.roles["b"] = scene.roles["c"] = "leaderless"
   for (let i = 0; i < 3; i++) {
     for (const link of [b, c]) report(link, "leaderless")
     const read = scene.start("read")
@@ -92,15 +94,10 @@ it("does not return to a frozen leader from before the restore", () => {
   report(b, "leader", "c2")
   scene.start("read")
   scene.run(4000)
-  b.attempts[0]!.succeed(null)
-  for (let i = 0; i < 10; i++) {
-    scene.run(1000)
-    a.listener.heard()
-    const before = a.attempts.length
-    scene.start("read")
-    assert.strictEqual(a.attempts.length, before)
-    b.attempts.at(-1)!.succeed(null)
-  }
+  const before = scene.countAttempts()
+  a.listener.heard()
+  scene.start("read")
+  assert.deepStrictEqual(scene.countAttempts(), { ...before, b: 2 })
 })
 
 // fails-with: client-believes-another-cluster

@@ -16,7 +16,7 @@
  */
 import { CopySchedule, type IdempotencyKey, Shutdown, WriteOrder } from "@distkv/core/internal/contract"
 import type { Failure } from "../calls/Link.ts"
-import { ChosenCluster } from "./ChosenCluster.ts"
+import { ChosenCluster, type ClusterEvents } from "./ChosenCluster.ts"
 import { noteExpiry } from "./Expiry.ts"
 import type { Credentials, Job, Probed, Resolve, Timers } from "./Job.ts"
 import { type KnownNode, leastPatienceMs } from "./KnownNode.ts"
@@ -64,7 +64,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     timers: Timers,
     credentials: Credentials,
     openSession: OpenSession<L>,
-    meetsOtherCluster: (before: string, now: string) => void = () => undefined
+    clusterEvents?: ClusterEvents
   ) {
     this.#credentials = credentials
     this.#timers = timers
@@ -75,10 +75,16 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
       release: (call) => this.#advance(call, timers.now()),
       fail: (call, failure) => this.#finish(call, failure, undefined)
     })
-    const cluster = new ChosenCluster({ meets: meetsOtherCluster, moved: () => this.#sessions.discardAll() })
+    const cluster = new ChosenCluster({
+      meets: (chosen, other) => clusterEvents?.meets(chosen, other),
+      moves: (chosen, other) => {
+        this.#sessions.discardAll()
+        clusterEvents?.moves(chosen, other)
+      }
+    })
     this.#nodes = new Nodes(endpoints, timers, {
       changed: () => this.#wake(),
-      serves: (clusterId) => cluster.noteServing(clusterId, this.#nodes.all, timers.now())
+      names: (clusterId, serves) => cluster.note(clusterId, serves, this.#nodes.all, timers.now())
     })
   }
 

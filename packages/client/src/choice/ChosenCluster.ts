@@ -2,19 +2,20 @@
  * Keeps a client with one cluster if its endpoints belong to several, as when a node that lost its volume has founded
  * another. The client still follows a restore, which replaces the cluster at the same addresses.
  *
- * Invariant: the client moves to another cluster only when no node of its own can serve.
+ * Invariant: the client moves to another cluster only when it has just seen that no node of its own serves.
  */
 import type { Probed } from "./Job.ts"
 import type { KnownNode } from "./KnownNode.ts"
 
 /** The cluster's nodes may be silent or without a leader for this long, which is enough for an election. */
 const graceMs = 3000
+/** A node's last state counts for this long. It is more than the longest pause between its probes in an outage. */
+const currentMs = 2500
 
+/** `chosen` is the cluster that the client has used so far. */
 export interface ClusterEvents {
-  /** A node serves in the cluster `other`. The client may stay with `chosen`. */
   meets(chosen: string, other: string): void
-  /** The client has moved to another cluster. */
-  moved(): void
+  moves(chosen: string, other: string): void
 }
 
 export class ChosenCluster {
@@ -28,25 +29,30 @@ export class ChosenCluster {
     this.#events = events
   }
 
-  /** A node has reported that it serves in this cluster. Returns the chosen cluster, which may be a new one. */
-  noteServing(id: string, nodes: ReadonlyArray<KnownNode<Probed>>, now: number): string {
-    const chosen = this.#id ??= id
-    if (id !== chosen) {
-      this.#events.meets(chosen, id)
-      if (this.#isWorthStaying(nodes, now)) return chosen
-      this.#id = id
-      for (const node of nodes) node.compareCluster(id)
-      this.#events.moved()
+  /** A node has named its cluster. Returns the chosen cluster, which may be a new one. */
+  note(id: string, serves: boolean, nodes: ReadonlyArray<KnownNode<Probed>>, now: number): string | undefined {
+    const before = this.#id
+    if (before !== undefined && id !== before) {
+      this.#events.meets(before, id)
+      if (!serves || this.#isWorthStaying(nodes, now)) return before
+      this.#events.moves(before, id)
     }
+    if (!serves) return before
+    this.#id = id
     this.#outageSince = Infinity
+    if (id !== before) { for (const node of nodes) node.compareCluster(id) }
     return id
   }
 
   #isWorthStaying(nodes: ReadonlyArray<KnownNode<Probed>>, now: number): boolean {
-    // A node that has not answered yet may belong to the chosen cluster.
-    const own = nodes.filter(({ clusterId = this.#id, failure }) => clusterId === this.#id && failure === null)
+    // An endpoint that has not answered yet may belong to the chosen cluster.
+    const own = nodes.filter(({ clusterId, isSpare }) => clusterId === undefined ? !isSpare : clusterId === this.#id)
     const isServed = own.some((node) => node.role !== null && node.canServe(true, now))
     this.#outageSince = isServed ? Infinity : Math.min(this.#outageSince, now)
-    return own.length > 0 && now - this.#outageSince < graceMs
+    // Nothing probes a follower while a leader is known, so one that was down may be back.
+    const isCurrent = ({ checkedAt }: KnownNode<Probed>): boolean =>
+      checkedAt >= this.#outageSince && now - checkedAt < currentMs
+    if (own.every((node) => node.failure !== null && isCurrent(node))) return false
+    return now - this.#outageSince < graceMs || own.some((node) => !isCurrent(node) && !node.isSilent(now))
   }
 }

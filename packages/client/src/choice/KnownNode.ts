@@ -21,8 +21,8 @@ const overtakenEchoMs = 10_000
 export interface NodeEvents {
   /** The node's state has changed, so that waiting calls may go on. */
   changed(): void
-  /** The node serves in this cluster. Returns the cluster that the client uses. */
-  serves(clusterId: string): string
+  /** The node has named its cluster. Returns the cluster that the client uses, once it has one. */
+  names(clusterId: string, serves: boolean): string | undefined
 }
 
 export class KnownNode<L extends Probed> implements StreamCounts {
@@ -167,9 +167,10 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   }
 
   /** Keeps calls away from the node if it has last named another cluster than the chosen one. */
-  compareCluster(chosen: string): void {
+  compareCluster(chosen: string | undefined): void {
     const { clusterId = chosen, link } = this
-    this.isForeign = clusterId !== chosen
+    if (this.isForeign && this.isConnected) this.failure = null
+    this.isForeign = chosen !== undefined && clusterId !== chosen
     if (!this.isForeign) return
     this.markDown(new Unreachable({ message: `${link.url} belongs to cluster ${clusterId} instead of ${chosen}` }))
   }
@@ -229,13 +230,15 @@ export class KnownNode<L extends Probed> implements StreamCounts {
       this.patienceMs = (this.patienceMs + wanted) / 2
     }
     if (role === "leaderless") this.#leaderlessAt = now
-    else if (clusterId !== undefined) this.compareCluster(this.#events.serves(this.clusterId = clusterId))
+    if (clusterId !== undefined) {
+      this.clusterId = clusterId
+      this.compareCluster(this.#events.names(clusterId, role !== "leaderless"))
+    }
     if (!isAside) {
       this.probedAt = Infinity
       this.checkedAt = now
     }
     if (!this.isForeign) {
-      this.failure = null
       this.failures = 0
       this.role = role
     }

@@ -61,10 +61,14 @@ const measureShare = <L extends Probed>({ call, node, startedAt }: NodeAttempt<L
   return node.isPatchy(now) ? Math.min(share, 2 * node.patienceMs) : share
 }
 
+/** A node of another cluster is about to refuse a write. Without that answer, the write would be in doubt. */
+const willAnswer = <L extends Probed>({ call, node }: NodeAttempt<L>, now: number): boolean =>
+  node.isForeign ? call.isWrite && !node.isSilent(now) : node.canServe(call.job.needsLeader, now)
+
 /** True if an open attempt is young enough, and nothing speaks against its node. */
 export const isHopeful = <L extends Probed>(call: Pending<L>, count: number, now: number): boolean =>
   call.attempts.some((attempt) =>
-    attempt.node.canServe(call.job.needsLeader, now) && now - attempt.startedAt < measureShare(attempt, count, now)
+    willAnswer(attempt, now) && now - attempt.startedAt < measureShare(attempt, count, now)
   )
 
 /** True if the call should be sent to its next node now. `wasServed` is true once any node has answered the client. */

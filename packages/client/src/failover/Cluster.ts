@@ -5,6 +5,7 @@ import type { Call } from "../calls/Call.ts"
 import { findKind, findLoadGroup, needsLeader, readKey } from "../calls/Kinds.ts"
 import type { Attempt, Failure, Link } from "../calls/Link.ts"
 import { Chooser } from "../choice/Chooser.ts"
+import type { ClusterEvents } from "../choice/ChosenCluster.ts"
 import type { Credentials, Kind, Probed, Resolve, Timers } from "../choice/Job.ts"
 import type { Remote } from "../service/Remote.ts"
 import { CallJob } from "./CallJob.ts"
@@ -34,9 +35,9 @@ export const makeChooser = <L extends Link & Probed>(
   endpoints: ReadonlyArray<Resolve<L>>,
   timers: Timers,
   credentials: Credentials,
-  meetsOtherCluster?: (before: string, now: string) => void
+  clusterEvents?: ClusterEvents
 ): Chooser<L> =>
-  new Chooser(endpoints, timers, credentials, (link, attempt) => link.send(openSession, attempt), meetsOtherCluster)
+  new Chooser(endpoints, timers, credentials, (link, attempt) => link.send(openSession, attempt), clusterEvents)
 
 const runCall = <L extends Link & Probed, A, E>(
   chooser: Chooser<L>,

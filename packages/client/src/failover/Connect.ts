@@ -2,6 +2,7 @@
 import { capture, type InvalidRequest } from "@distkv/core/internal/contract"
 import { Effect, type Scope } from "effect"
 import type { Chooser } from "../choice/Chooser.ts"
+import type { ClusterEvents } from "../choice/ChosenCluster.ts"
 import type { Resolve } from "../choice/Job.ts"
 import type { ClientOptions } from "../connections/ClientOptions.ts"
 import { type Endpoint, endpointsOf } from "../connections/Endpoint.ts"
@@ -34,15 +35,21 @@ export const connectTo = Effect.fnUntraced(function*(
     }
   }
   // Endpoints of two clusters would be reported at every probe.
-  const reported = new Set<string>()
-  const reportCluster = (before: string, now: string): void => {
-    if (reported.has(now)) return
-    reported.add(before).add(now)
-    Effect.runForkWith(context)(Effect.logWarning(
-      `distkv's client has met cluster ${now} instead of ${before}. Either the cluster was restored or founded anew, ` +
-        "and may lack earlier writes, leases and locks, or the endpoints belong to different clusters. " +
-        `The client stays with ${before} for as long as that serves`
-    ))
+  const warned = new Set<string>()
+  const warnOnce = (topic: string, text: string): void => {
+    if (warned.has(topic)) return
+    warned.add(topic)
+    Effect.runForkWith(context)(Effect.logWarning(text))
+  }
+  const reportCluster: ClusterEvents = {
+    meets: (chosen, other) =>
+      warnOnce(
+        `met ${[chosen, other].sort().join()}`,
+        `distkv's client has met cluster ${other} instead of ${chosen}. Either the cluster was restored or founded ` +
+          "anew, and may lack earlier writes, leases and locks, or the endpoints belong to different clusters"
+      ),
+    moves: (chosen, other) =>
+      warnOnce(`moved ${other}`, `distkv's client now uses cluster ${other}, because no node of ${chosen} serves`)
   }
   // All endpoints share their credentials.
   const chooser = makeChooser(

@@ -6,6 +6,7 @@ import { Unreachable } from "../../src/calls/Unreachable.ts"
 import { type FakeLink, Scene } from "./Scene.ts"
 
 const closed = new Unreachable({ message: "closed" })
+const expired = new SessionExpired({ message: "expired", session: "7", sequence: "1" })
 
 const report = (link: FakeLink, role: NodeRole, clusterId = "c1"): void => {
   Object.assign(link, { role, clusterId })
@@ -64,12 +65,68 @@ it("uses a node again that has rejoined its cluster", () => {
   assert.deepStrictEqual(scene.countAttempts(), { a: 1 })
 })
 
-it("follows a restore at once if no node of its cluster is left", () => {
+it("follows a restore as soon as the other endpoints have refused a probe", () => {
   const { a, b, c, scene } = begin("b")
   for (const link of [a, b, c]) stop(scene, link)
   report(a, "leader", "c2")
   scene.start("read")
+  scene.run(10)
+  for (const link of [b, c]) stop(scene, link)
+  scene.run(100)
   assert.deepStrictEqual(scene.countAttempts(), { a: 1 })
+})
+
+// fails-with: client-trusts-old-failures
+it("asks the followers that were restarted earlier before it takes its cluster for gone", () => {
+  const { a, b, c, scene } = begin("b")
+  c.listener.lost(closed)
+  report(a, "leader", "c2")
+  scene.run(200)
+  stop(scene, b)
+  const read = scene.start("read")
+  scene.run(1)
+  report(a, "leader", "c2")
+  scene.run(100)
+  c.attempts[0]!.succeed("own")
+  assert.deepStrictEqual([read.result, a.attempts.length], ["own", 0])
+})
+
+// fails-with: client-resumes-an-old-outage
+it("asks its nodes again if it has been idle since an outage", () => {
+  const { a, b, c, scene } = begin("b")
+  for (const link of [b, c]) report(link, "leaderless")
+  report(a, "leader", "c2")
+  scene.run(10_000)
+  b.role = "leader"
+  report(a, "leader", "c2")
+  scene.start("read")
+  scene.run(100)
+  assert.deepStrictEqual(scene.countAttempts(), { b: 1 })
+})
+
+// fails-with: client-moves-without-a-leader
+it("avoids a node of another cluster that has no leader, and never moves to it", () => {
+  const { a, b, c, scene } = begin("b")
+  report(a, "leaderless", "c2")
+  for (const link of [b, c]) stop(scene, link)
+  report(a, "leaderless", "c2")
+  report(b, "leader")
+  scene.start("read")
+  assert.deepStrictEqual([scene.countAttempts(), [...scene.metClusters]], [{ b: 1 }, ["c2"]])
+})
+
+// fails-with: client-hurries-past-a-refusal
+it("a write with a session from before a restore begins anew, without doubt", () => {
+  const { a, b, c, scene } = begin("a")
+  const write = scene.start("numbered")
+  a.openings[0]!.succeed({ session: "7" })
+  report(a, "leader", "c2")
+  scene.run(200)
+  for (const link of [b, c]) report(link, "follower", "c2")
+  scene.run(20)
+  a.attempts[0]!.fail(expired)
+  assert.deepStrictEqual([write, scene.countAttempts()], [{}, { a: 1 }])
+  assert.lengthOf([a, b, c].flatMap(({ openings }) => openings), 2)
 })
 
 // fails-with: client-never-follows-a-restore
@@ -127,7 +184,7 @@ it("sends a write to its own cluster, with the same number, if another has refus
   const write = scene.start("numbered")
   a.openings[0]!.succeed({ session: "7" })
   report(a, "leader", "c2")
-  a.attempts[0]!.fail(new SessionExpired({ message: "expired", session: "7", sequence: "1" }))
+  a.attempts[0]!.fail(expired)
   assert.deepStrictEqual(b.attempts[0]?.idempotencyKey, { session: "7", sequence: 1 })
   b.attempts[0]!.succeed("own")
   assert.strictEqual(write.result, "own")

@@ -69,7 +69,7 @@ export class Scene {
     this.chooser = new Chooser(endpoints, this, this.credentials, (link, attempt) => {
       attempt.isSent = true
       link.openings.push(attempt)
-    }, (_, other) => this.metClusters.add(other))
+    }, { meets: (_, other) => this.metClusters.add(other), moves: () => undefined })
   }
 
   now(): number {

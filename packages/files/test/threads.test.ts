@@ -6,6 +6,7 @@ import { setImmediate as nextTurn } from "node:timers/promises"
 import { assert, expect, it, onTestFinished, vi } from "vitest"
 import { FileThread } from "../src/threads/FileThread.ts"
 import { FileThreads } from "../src/threads/FileThreads.ts"
+import { startThread } from "../src/threads/startThread.ts"
 import { temporaryFolder } from "./folders.ts"
 
 it.each([
@@ -23,6 +24,15 @@ it.each([
   await call("fill", descriptor, 7, 3)
   assert.strictEqual(String(Buffer.from(await call("read", descriptor, 3_000_000, 0) as Uint8Array)), "\0\0\0\0\0\0\0e")
   await call("close", descriptor)
+})
+
+// fails-with: thread-reserves-code-space
+it.runIf(process.platform === "linux")("a thread reserves little of the process's data limit", async () => {
+  const readMiB = (): number => Number(/VmData:\s+(\d+)/.exec(fs.readFileSync("/proc/self/status", "utf8"))![1]) / 1024
+  const before = readMiB()
+  const worker = await startThread("test", "require('node:worker_threads').parentPort.postMessage(0); for (;;);", null)
+  onTestFinished(async () => void await worker.terminate())
+  assert.isBelow(readMiB() - before, 200)
 })
 
 it("passes a call that hangs on another thread, whose files stay open after it has ended", async () => {

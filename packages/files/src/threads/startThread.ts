@@ -25,7 +25,8 @@ export const startThread = async (name: string, source: string, workerData: unkn
     stderr: true,
     // Otherwise the files that a thread has opened are closed when it ends. Inside a worker, they are anyway.
     trackUnmanagedFds: false,
-    resourceLimits: { maxYoungGenerationSizeMb: 8 },
+    // V8 would reserve 512 MiB for code, and end the whole process if a limit such as `ulimit -d` refused that.
+    resourceLimits: { maxYoungGenerationSizeMb: 8, codeRangeSizeMb: 16 },
     workerData
   })
   observer?.(worker)

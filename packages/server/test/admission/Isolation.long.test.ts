@@ -82,12 +82,19 @@ describe("a token that takes all it can", () => {
       const reader = yield* node.create("reader", "read")
       yield* node.kv.set("a", new Uint8Array(MiB))
       const before = (yield* node.kv.metrics).reads
+      const countReads = Effect.map(node.kv.metrics, ({ reads }) => reads - before)
       const body = watchesOf(64, { key: "a", initial: true })
       // Behind a call that waits, nothing of the stream reaches the socket.
       const waiting = request(reader, "GET /v1/kv/a?minRevision=999&timeout=60s")
       yield* sendingUnread(node.port, waiting + request(reader, "POST /v1/watch", body))
-      yield* untilMetric(node, "http_reply_bytes", (bytes) => bytes > 4 * MiB)
-      assert.isAtMost((yield* node.kv.metrics).reads - before, 12)
+      // A node that reads too much closes the connection, so a poll may miss its reply bytes.
+      const hasRead = Effect.zipWith(
+        metric(node, "http_reply_bytes"),
+        countReads,
+        (bytes, reads) => bytes > 4 * MiB || reads > 12 || undefined
+      )
+      yield* eventually("the node has read ahead", patience, hasRead)
+      assert.isAtMost(yield* countReads, 12)
       const { text } = yield* Effect.tap(
         sending(node.port, request(operator, "POST /v1/watch", watchesOf(8, { key: "a", initial: true }))),
         (stream) => stream.until(() => stream.text.split("event: started").length > 8 || undefined)

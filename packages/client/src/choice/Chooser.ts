@@ -22,7 +22,7 @@ import type { Credentials, Job, Probed, Resolve, Timers } from "./Job.ts"
 import { type KnownNode, leastPatienceMs } from "./KnownNode.ts"
 import { Nodes, unfit } from "./Nodes.ts"
 import { type AttemptEvents, NodeAttempt, Pending } from "./Pending.ts"
-import { couldOvertake, findNext, hasGrace, isHopeful, isRefused, isWorthSending } from "./Rules.ts"
+import { couldOvertake, findNext, hasGrace, isHopeful, isRefused, isWorthSending, needsClusterId } from "./Rules.ts"
 import { type OpenSession, Sessions } from "./Sessions.ts"
 import { isShed, Shedding, tooLate } from "./Shedding.ts"
 import { isUnauthorized, judge, leavesDoubt, rejectsNumber } from "./Verdicts.ts"
@@ -237,6 +237,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
       this.#waiting.add(call)
       if (node.failure !== null) this.#awaitNode(call, node, now)
       else if (call.kind === "write") node.probe(now, node.role === "leaderless" ? node.patienceMs : 0)
+      else if (needsClusterId(call, node, this.#nodes)) node.probe(now, 0)
     }
   }
 

@@ -58,6 +58,7 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   #busyUntil = -Infinity
   #pausesUntil = -Infinity
   #leaderlessAt = -Infinity
+  #wasLeaderless = false
   #overtakenAt = -Infinity
   #avoidUntil = -Infinity
   #avoidMs = firstAvoidMs
@@ -76,6 +77,11 @@ export class KnownNode<L extends Probed> implements StreamCounts {
 
   get isProbing(): boolean {
     return this.probedAt !== Infinity
+  }
+
+  /** True if the node belongs to another cluster, and holds calls because it has no leader. */
+  get isForeignAndLeaderless(): boolean {
+    return this.isForeign && this.#wasLeaderless
   }
 
   /** The time for which the node has owed the answer to a probe, and sent nothing. */
@@ -229,7 +235,8 @@ export class KnownNode<L extends Probed> implements StreamCounts {
       const wanted = Math.min(mostPatienceMs, Math.max(leastPatienceMs, 2 * (now - probedAt)))
       this.patienceMs = (this.patienceMs + wanted) / 2
     }
-    if (role === "leaderless") this.#leaderlessAt = now
+    this.#wasLeaderless = role === "leaderless"
+    if (this.#wasLeaderless) this.#leaderlessAt = now
     if (clusterId !== undefined) {
       this.clusterId = clusterId
       this.compareCluster(this.#events.names(clusterId, role !== "leaderless"))

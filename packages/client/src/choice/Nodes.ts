@@ -151,7 +151,9 @@ export class Nodes<L extends Probed> {
   /** An endpoint may be a proxy, whose next connection leads to a node that serves. */
   #addSpare(now: number): void {
     if (now < this.#spareDueAt || this.all.some((node) => node.canServe(true, now))) return
-    const stuck = this.all.filter((node) => !node.isSpare && (node.failure === null || node.isSilent(now)))
+    const stuck = this.all.filter((node) =>
+      !node.isSpare && (node.failure === null || node.isSilent(now) || node.isForeignAndLeaderless)
+    )
     if (stuck.length === 0) return
     if (this.#spares.length === maxSpares) {
       const oldest = this.#spares.find((node) => node.attempts === 0 && node.pinned === 0)

@@ -61,9 +61,19 @@ const measureShare = <L extends Probed>({ call, node, startedAt }: NodeAttempt<L
   return node.isPatchy(now) ? Math.min(share, 2 * node.patienceMs) : share
 }
 
-/** A node of another cluster is about to refuse a write. Without that answer, the write would be in doubt. */
+/** A node that serves another cluster is about to refuse a write. Without that answer, the write would be in doubt. */
 const willAnswer = <L extends Probed>({ call, node }: NodeAttempt<L>, now: number): boolean =>
-  node.isForeign ? call.isWrite && !node.isSilent(now) : node.canServe(call.job.needsLeader, now)
+  node.isForeign
+    ? call.isWrite && !node.isForeignAndLeaderless && !node.isSilent(now)
+    : node.canServe(call.job.needsLeader, now)
+
+/**
+ * True if a write must wait until the endpoint has named its cluster. The write's session would not keep another cluster
+ * from executing it, because every cluster counts its sessions from the same start.
+ */
+export const needsClusterId = <L extends Probed>(call: Pending<L>, node: KnownNode<L>, nodes: Nodes<L>): boolean =>
+  node.role === null && node.clusterId === undefined && node.failure === null && !node.isSpare && call.isWrite &&
+  nodes.all.some(({ clusterId }) => clusterId !== undefined)
 
 /** True if an open attempt is young enough, and nothing speaks against its node. */
 export const isHopeful = <L extends Probed>(call: Pending<L>, count: number, now: number): boolean =>
@@ -79,7 +89,7 @@ export const isWorthSending = <L extends Probed>(
   wasServed: boolean,
   now: number
 ): boolean => {
-  if (node.isForeign) return false
+  if (node.isForeign || needsClusterId(call, node, nodes)) return false
   const isFit = Nodes.rank(node, call.job.needsLeader, now) < unfit
   // One probe finds out when the node is back, instead of thousands of calls.
   if (!isFit && wasServed && node.failure?._tag === "Unreachable") return false

@@ -189,3 +189,44 @@ it("sends a write to its own cluster, with the same number, if another has refus
   b.attempts[0]!.succeed("own")
   assert.strictEqual(write.result, "own")
 })
+
+// fails-with: client-writes-to-an-unknown-cluster
+it("asks an endpoint for its cluster before it sends the first write there", () => {
+  const scene = new Scene({ a: "leader", b: "leader", c: "follower" })
+  const write = scene.start("numbered")
+  const [a, b, c] = [scene.link("a"), scene.link("b"), scene.link("c")]
+  b.clusterId = "c2"
+  report(a, "leader")
+  a.openings[0]!.succeed({ session: "7" })
+  a.attempts.pop()!.fail(closed)
+  stop(scene, a)
+  scene.run(10)
+  assert.deepStrictEqual(scene.countAttempts(), { c: 1 })
+  c.attempts[0]!.succeed("own")
+  assert.strictEqual(write.result, "own")
+})
+
+// fails-with: client-waits-at-a-foreign-node
+it("does not leave a write with a node of another cluster that has no leader", () => {
+  const { a, b, scene } = begin("a")
+  scene.start("numbered")
+  a.openings[0]!.succeed({ session: "7" })
+  report(a, "leaderless", "c2")
+  report(b, "leader")
+  scene.run(200)
+  assert.deepStrictEqual(scene.countAttempts(), { a: 1, b: 1 })
+})
+
+// fails-with: client-keeps-a-foreign-connection
+it("opens a second connection if a load balancer has led to a node of another cluster that has no leader", () => {
+  const scene = new Scene({ balancer: "leader" })
+  scene.start("read")
+  const first = scene.link("balancer")
+  report(first, "leader")
+  first.attempts.pop()!.succeed(null)
+  report(first, "leaderless", "c2")
+  const read = scene.start("read")
+  scene.run(200)
+  scene.links[1]?.attempts[0]?.succeed("own")
+  assert.deepStrictEqual([read.result, first.attempts.length], ["own", 0])
+})

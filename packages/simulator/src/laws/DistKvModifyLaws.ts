@@ -49,9 +49,10 @@ export const distKvModifyLaws: ReadonlyArray<DistKvLaw> = [
     })),
   law("concurrent increments are all counted, and share commits", (kv, start) =>
     Effect.gen(function*() {
-      const counts = yield* together(times(100, kv.modify("a", increment)))
+      // The service may remember a key of an earlier law. Its failed guard could take a revision for a ticket.
+      const counts = yield* together(times(100, kv.modify("counted", increment)))
       yield* expectEqual("the results", sorted(counts.map(({ result }) => result)), times(100, 0).map((_, i) => i + 1))
-      const { modRevision, value, version } = yield* kv.get("a")
+      const { modRevision, value, version } = yield* kv.get("counted")
       yield* expectEqual("the value", text(value), "100")
       yield* expectEqual("a revision for each commit", modRevision - start, version)
       yield* expectEqual(`few commits, not ${version}`, version <= 20, true)

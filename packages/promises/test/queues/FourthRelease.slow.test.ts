@@ -103,51 +103,55 @@ describe.runIf(isFull)("a queue of 0.4.0 drains with its workers and ours", { ti
     return remove
   }, 900_000)
 
-  it.each(["its", "our", "our fully upgraded"])("on %s node", async (owner) => {
-    const [dataDir, logs, port] = [makeDirectory(), makeDirectory(), await drawPort()]
-    const url = `http://127.0.0.1:${port}`
-    const startOlder = (step: string, ...args: ReadonlyArray<string>) => {
-      const child = start([process.execPath, program, step, ...args], join(logs, step))
-      onTestFinished(() => end(child))
-      return child
-    }
-    for (const step of ["begin", "fill"]) await readOutput([process.execPath, program, step, dataDir])
-    if (owner === "its") startOlder("serve", dataDir, String(port))
-    const kv = owner === "its"
-      ? closeAtEnd(await until("its node", 120_000, () => connect({ endpoints: [url], logLevel: "none" })))
-      : await openForTest({ dataDir, http: { port }, logLevel: "none" })
-    await kv.awaitReady({ timeout: "60s" })
-    await assertAllStates(kv)
-    const lostRun = (await list(kv, "queue/cron")).find(({ key }) => key.includes("/element/"))!.json() as {
-      id: string
-    }
+  it.each([["its", undefined], ["our", "0.4.0"], ["our upgraded", "0.5.0"]])(
+    "on %s node",
+    async (owner, rollbackTo) => {
+      const [dataDir, logs, port] = [makeDirectory(), makeDirectory(), await drawPort()]
+      const url = `http://127.0.0.1:${port}`
+      const startOlder = (step: string, ...args: ReadonlyArray<string>) => {
+        const child = start([process.execPath, program, step, ...args], join(logs, step))
+        onTestFinished(() => end(child))
+        return child
+      }
+      for (const step of ["begin", "fill"]) await readOutput([process.execPath, program, step, dataDir])
+      if (owner === "its") startOlder("serve", dataDir, String(port))
+      const kv = owner === "its"
+        ? closeAtEnd(await until("its node", 120_000, () => connect({ endpoints: [url], logLevel: "none" })))
+        : await openForTest({ dataDir, http: { port }, logLevel: "none" })
+      await kv.awaitReady({ timeout: "60s" })
+      await assertAllStates(kv)
+      const lostRun = (await list(kv, "queue/cron")).find(({ key }) => key.includes("/element/"))!.json() as {
+        id: string
+      }
 
-    const mails = kv.queue<number>("mails")
-    if (owner === "our fully upgraded") await kv.queue("other").pause()
-    assert.strictEqual((await kv.status()).upgrade !== undefined, owner === "our")
-    assert.isTrue((await mails.add(0, { id: "remembered-0" })).duplicate)
-    assert.notInclude(
-      [await mails.retry("failed-0"), await mails.drop("failed-1"), await mails.cancel("late-0")],
-      false
-    )
-    await mails.addMany(makeIds("added", backlog).map((id, data) => ({ id, data })))
-    const older = startOlder("work", url)
-    await until("the older worker's first job", 120_000, async () => (await list(kv, "done/"))[0])
-    startWorkers(kv)
-    const patiently = { timeout: 300_000, interval: 200 }
-    await expect.poll(() => mails.counts(), patiently).toEqual({ waiting: 0, delayed: 0, running: 0, failed: 0 })
-    await expect.poll(async () => (await list(kv, "instant/")).length, patiently).toBeGreaterThan(5)
-    assert.isNotNull(await kv.get(`instant/${lostRun.id}`))
+      const mails = kv.queue<number>("mails")
+      // Version 0.4.0 knows no pause, so this raises the cluster to the next level.
+      if (owner === "our upgraded") await kv.queue("other").pause()
+      assert.strictEqual((await kv.status()).upgrade?.rollbackTo, rollbackTo)
+      assert.isTrue((await mails.add(0, { id: "remembered-0" })).duplicate)
+      assert.notInclude(
+        [await mails.retry("failed-0"), await mails.drop("failed-1"), await mails.cancel("late-0")],
+        false
+      )
+      await mails.addMany(makeIds("added", backlog).map((id, data) => ({ id, data })))
+      const older = startOlder("work", url)
+      await until("the older worker's first job", 120_000, async () => (await list(kv, "done/"))[0])
+      startWorkers(kv)
+      const patiently = { timeout: 300_000, interval: 200 }
+      await expect.poll(() => mails.counts(), patiently).toEqual({ waiting: 0, delayed: 0, running: 0, failed: 0 })
+      await expect.poll(async () => (await list(kv, "instant/")).length, patiently).toBeGreaterThan(5)
+      assert.isNotNull(await kv.get(`instant/${lostRun.id}`))
 
-    // The schedule goes on when the last older process has gone.
-    await end(older)
-    const after = `instant/${new Date().toISOString()}`
-    await until(
-      "a later instant",
-      120_000,
-      async () => (await list(kv, "instant/")).find(({ key }) => key > after),
-      200
-    )
-    await assertEachRanOnce(kv)
-  })
+      // The schedule goes on when the last older process has gone.
+      await end(older)
+      const after = `instant/${new Date().toISOString()}`
+      await until(
+        "a later instant",
+        120_000,
+        async () => (await list(kv, "instant/")).find(({ key }) => key > after),
+        200
+      )
+      await assertEachRanOnce(kv)
+    }
+  )
 })

@@ -15,6 +15,8 @@ const noAuth = "-NOAUTH Authentication required."
 it("a store in memory serves Redis, apart from its own keys, and closes a connection that speaks something else", async () => {
   const kv = await openForTest({ memory: true, logLevel: "none", redis })
   assert.match(kv.redisUrl!, /^redis:\/\/127\.0\.0\.1:\d+$/)
+  // Until Redis has started, a busy process may end its input so late that it seems to have given up.
+  assert.strictEqual(await connectClient(kv).dbsize(), 0)
   assert.deepStrictEqual(await exchange(kv, "SET a 1", "*x", "SET a 2"), [
     "+OK",
     "-ERR Protocol error: invalid multibulk length"

@@ -49,12 +49,12 @@ describe.runIf(isLinux)("a command", { timeout }, () => {
     ["pipe", "mkfifo log; exec 2<> log;"],
     ["socket", ""]
   ])("has its Redis, and ends, while nobody reads the %s of the log", async (_, redirection) => {
-    // The node logs each FLUSHALL.
-    const command = "timeout 1 yes >&2; node redis.mjs FLUSHALL; node redis.mjs PING; exit 4"
+    // The node logs each FLUSHALL that deletes a key.
+    const command = "node redis.mjs SET a 1; timeout 1 yes >&2; node redis.mjs FLUSHALL; node redis.mjs PING; exit 4"
     const run = new Project().start(`${redirection} exec distkv run -- sh -c '${command}'`)
     run.child.stderr!.pause()
     expect(await run.ended()).toBe(4)
-    expect(run.stdout).toBe("+OK\n+PONG\n")
+    expect(run.stdout).toBe("+OK\n+OK\n+PONG\n")
   })
 
   it("is stopped if the node fails, by force if it must", async () => {

@@ -198,7 +198,7 @@ it("asks an endpoint for its cluster before it sends the first write there", () 
   b.clusterId = "c2"
   report(a, "leader")
   a.openings[0]!.succeed({ session: "7" })
-  a.attempts.pop()!.fail(closed)
+  a.attempts.pop()!.lose("closed")
   stop(scene, a)
   scene.run(10)
   assert.deepStrictEqual(scene.countAttempts(), { c: 1 })

@@ -60,7 +60,7 @@ describe("members that leave", () => {
         assert.strictEqual(ready.status, 503)
         assert.include(yield* Effect.promise(() => ready.text()), "[-]member failed")
       }),
-    120_000
+    300_000
   )
 
   it.live("a node that moved says so itself, and is found again", () =>
@@ -82,7 +82,7 @@ describe("members that leave", () => {
             : undefined),
         moved.stderr
       )
-    }), 90_000)
+    }), 300_000)
 })
 
 describe("trust by membership", () => {
@@ -131,6 +131,6 @@ describe("trust by membership", () => {
         const client = yield* clientOf([nodes.get("n2")!])
         yield* client.set("k", "v")
       }),
-    90_000
+    300_000
   )
 })

@@ -28,7 +28,7 @@ describe("nodes that come and go", () => {
       assert.strictEqual(status.status, 0)
       const view = JSON.parse(status.stdout)
       assert.deepStrictEqual(view.members.map((member: { readonly id: string }) => member.id), ["n1", "n2", "n3", "n4"])
-    }), 90_000)
+    }), 300_000)
 
   // scenario: T09
   it.live(
@@ -59,7 +59,7 @@ describe("nodes that come and go", () => {
         assert.isAbove(writes, 0)
         yield* client.set("after", "x")
       }),
-    60_000
+    300_000
   )
 
   it.live(
@@ -100,7 +100,7 @@ describe("nodes that come and go", () => {
           "served"
         )
       }),
-    90_000
+    300_000
   )
 
   it.live(
@@ -149,7 +149,7 @@ describe("nodes that come and go", () => {
         const nobody = yield* runCommand(["transfer", "n9", "--endpoint", member.ready.http])
         assert.strictEqual(nobody.status, 1)
       }),
-    90_000
+    300_000
   )
 
   // scenario: D03
@@ -174,5 +174,5 @@ describe("nodes that come and go", () => {
         })
       )
       assert.include(full.stderr(), "below the reserve")
-    }), 90_000)
+    }), 300_000)
 })

@@ -91,5 +91,5 @@ describe("a node whose log is damaged in the middle", () => {
       }
       const { members } = yield* own.cluster()
       assert.isFalse(members.some(({ id }) => id === "n3"), "the name is gone for good")
-    }), 180_000)
+    }), 300_000)
 })

@@ -28,13 +28,16 @@ const beginAll = (cluster: Cluster, plans: Plans, ids = Object.keys(plans)): voi
   for (const id of ids) cluster.call("n1", begin(id, plans))
 }
 
-/** Nothing is left in the end, no work was repeated, and nothing was deleted too early. */
-const endsClean = Effect.fnUntraced(function*(plans: Plans) {
+/**
+ * Nothing is left in the end, no work was repeated, and nothing was deleted too early. `attempted` also has the jobs
+ * whose start failed, since they may have run all the same.
+ */
+const endsClean = Effect.fnUntraced(function*(plans: Plans, attempted: Plans = plans) {
   yield* awaitEmpty
   for (const [id, steps] of Object.entries(plans)) {
     assert.deepStrictEqual([id, yield* countWrites(id)], [id, steps.filter((step) => step === "work").map(() => 1)])
   }
-  yield* judgeHistory(plans)
+  yield* judgeHistory(attempted)
 })
 
 /** Calls `before` for each txn of retention that deletes a request. */
@@ -200,6 +203,7 @@ describe("retention on simulated nodes", () => {
     "deletes everything finished and nothing else through random faults (seed %i)",
     (seed) => {
       const accepted: Plans = {}
+      const attempted: Plans = {}
       let jobs = 0
       let lastStart: number | undefined
       simulate({
@@ -219,12 +223,13 @@ describe("retention on simulated nodes", () => {
               { [id]: ["work", `spawn ${child}`], [child]: ["work", "sleep 40000", "work", "fail"] },
               { [id]: ["timer 86400000", ...Arr.replicate("work", 22)] }
             ][jobs % 3]!
+            Object.assign(attempted, plans)
             // Effect reports a request that could not be saved as a defect.
             const exit = yield* Effect.exit(Effect.provide(begin(id, plans), context))
             if (exit._tag === "Success") Object.assign(accepted, plans)
             yield* Effect.sleep(12_000)
           }),
-          verify: (context) => Effect.provide(endsClean(accepted), context)
+          verify: (context) => Effect.provide(endsClean(accepted, attempted), context)
         })
       })
       assert.isNotEmpty(accepted)

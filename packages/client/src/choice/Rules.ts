@@ -69,7 +69,7 @@ const willAnswer = <L extends Probed>({ call, node }: NodeAttempt<L>, now: numbe
 
 /**
  * True if a write must wait until the endpoint has named its cluster. The write's session would not keep another
- * cluster from executing it, because every cluster counts its sessions from the same start.
+ * cluster from executing it, because two clusters can have sessions with the same id.
  */
 export const needsClusterId = <L extends Probed>(call: Pending<L>, node: KnownNode<L>, nodes: Nodes<L>): boolean =>
   node.role === null && node.clusterId === undefined && node.failure === null && !node.isSpare && call.isWrite &&

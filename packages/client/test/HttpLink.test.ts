@@ -1,5 +1,5 @@
 /** The link to one node over HTTP, against servers in place of a node. */
-import { Forbidden, InvalidRequest, NotFound, type ServiceError } from "@distkv/core"
+import { Forbidden, InvalidRequest, NoLeader, NotFound, Overloaded, type ServiceError } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Queue, Stream } from "effect"
 import type { ServerResponse } from "node:http"
@@ -179,4 +179,28 @@ it.live("a refused stream leaves its connection usable, and a stream of a closed
     const copy = yield* link.snapshot(5000)
     link.close()
     assert.strictEqual((yield* Effect.flip(Stream.runDrain(copy)))._tag, "Unreachable")
+  }))
+
+// fails-with: client-keeps-a-connection-without-a-leader
+it.live("a connection is closed after its node had no leader, but not after it was overloaded", () =>
+  Effect.gen(function*() {
+    const cases = [
+      [new NoLeader({ message: "no leader" }), 4],
+      [new Overloaded({ message: "too many calls", retryAfterMs: 1 }), 1]
+    ] as const
+    for (const [error, connections] of cases) {
+      const sockets = new Set<net.Socket>()
+      const { link, send } = yield* linkTo(
+        yield* serve(({ socket }, response) => {
+          sockets.add(socket)
+          refuse(response, error)
+        })
+      )
+      const watch = Effect.map(Effect.flip(Effect.scoped(link.watch({ key: "a" }, {}))), ({ _tag }) => _tag)
+      for (const request of [send(set), watch, send(set), watch]) {
+        assert.strictEqual(yield* request, error._tag)
+        yield* Effect.promise(() => setImmediate())
+      }
+      assert.strictEqual(sockets.size, connections, error._tag)
+    }
   }))

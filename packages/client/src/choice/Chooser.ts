@@ -22,7 +22,16 @@ import type { Credentials, Job, Probed, Resolve, Timers } from "./Job.ts"
 import { type KnownNode, leastPatienceMs } from "./KnownNode.ts"
 import { Nodes, unfit } from "./Nodes.ts"
 import { type AttemptEvents, NodeAttempt, Pending } from "./Pending.ts"
-import { couldOvertake, findNext, hasGrace, isHopeful, isRefused, isWorthSending, needsClusterId } from "./Rules.ts"
+import {
+  couldOvertake,
+  findNext,
+  hasGrace,
+  isHopeful,
+  isRefused,
+  isWorthSending,
+  needsClusterId,
+  suspectsConnection
+} from "./Rules.ts"
 import { type OpenSession, Sessions } from "./Sessions.ts"
 import { isShed, Shedding, tooLate } from "./Shedding.ts"
 import { isUnauthorized, judge, leavesDoubt, rejectsNumber } from "./Verdicts.ts"
@@ -247,7 +256,9 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
       if (now - startedAt >= node.patienceMs) node.probe(now, node.patienceMs)
     }
     if (call.kind === "write" && call.attempts[0]!.isSent) return false
-    return !isHopeful(call, this.#nodes.all.length, now)
+    if (isHopeful(call, this.#nodes, now)) return false
+    for (const attempt of call.attempts) if (suspectsConnection(attempt, this.#nodes)) attempt.node.noteOverdue(now)
+    return true
   }
 
   /** All nodes that are left are down. Those that have failed in this round may be back sooner. */

@@ -17,6 +17,8 @@ const recentMs = 500
 const leaderlessEchoMs = 2000
 /** After a request was overtaken by its repetition, the proxy may swallow others for this long. */
 const overtakenEchoMs = 10_000
+/** Each sweep notes an overdue request again, so the note can expire soon. */
+const overdueEchoMs = 200
 
 export interface NodeEvents {
   /** The node's state has changed, so that waiting calls may go on. */
@@ -60,6 +62,7 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   #leaderlessAt = -Infinity
   #wasLeaderless = false
   #overtakenAt = -Infinity
+  #overdueAt = -Infinity
   #avoidUntil = -Infinity
   #avoidMs = firstAvoidMs
   readonly #timers: Timers
@@ -138,6 +141,15 @@ export class KnownNode<L extends Probed> implements StreamCounts {
     return this.link.sendsSeparately &&
       (now - this.probedAt > 3 * this.patienceMs || now - this.#overtakenAt < overtakenEchoMs ||
         (this.role !== "leaderless" && now - this.#leaderlessAt < leaderlessEchoMs))
+  }
+
+  /** True if a request is overdue on a connection of its own. Behind a balancer, probes may reach another node. */
+  hasOverdueRequest(now: number): boolean {
+    return now - this.#overdueAt < overdueEchoMs
+  }
+
+  noteOverdue(now: number): void {
+    this.#overdueAt = now
   }
 
   /** Probes the node, unless a probe is under way or has ended within `pauseMs`. */

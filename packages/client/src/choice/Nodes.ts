@@ -36,6 +36,9 @@ export interface Demand {
   readonly isStarved: boolean
 }
 
+const servesAll = (node: KnownNode<Probed>, now: number): boolean =>
+  node.canServe(true, now) && !node.hasOverdueRequest(now)
+
 export class Nodes<L extends Probed> {
   /** In the order of the endpoints, and then the spares. */
   all: ReadonlyArray<KnownNode<L>> = []
@@ -62,6 +65,11 @@ export class Nodes<L extends Probed> {
   /** True while a probe could keep the process alive. */
   get isConnecting(): boolean {
     return this.all.some((node) => node.isProbing && !node.isConnected)
+  }
+
+  /** True if there is only one address, and each connection of this link may lead to another node behind it. */
+  mayHideOthers(node: KnownNode<L>): boolean {
+    return node.link.sendsSeparately && this.all.length === this.#spares.length + 1
   }
 
   /** Looks up all endpoints for the first time. */
@@ -134,7 +142,7 @@ export class Nodes<L extends Probed> {
 
   /** Closes spares and former addresses that fail or are not needed. */
   #dropUnused(now: number): void {
-    const isListedServing = this.all.some((node) => !isExtra(node) && node.isConfirmed(now) && node.canServe(true, now))
+    const isListedServing = this.all.some((node) => !isExtra(node) && node.isConfirmed(now) && servesAll(node, now))
     const isUnused = (node: KnownNode<L>): boolean =>
       isExtra(node) && node.attempts === 0 && (node.failure !== null || (isListedServing && node.streams === 0))
     this.#drop(this.all.filter(isUnused))
@@ -150,7 +158,7 @@ export class Nodes<L extends Probed> {
 
   /** An endpoint may be a proxy, whose next connection leads to a node that serves. */
   #addSpare(now: number): void {
-    if (now < this.#spareDueAt || this.all.some((node) => node.canServe(true, now))) return
+    if (now < this.#spareDueAt || this.all.some((node) => servesAll(node, now))) return
     const stuck = this.all.filter((node) =>
       !node.isSpare && (node.failure === null || node.isSilent(now) || node.isForeignAndLeaderless)
     )

@@ -53,11 +53,12 @@ export const findNext = <L extends Probed>(
 }
 
 /** The time until an attempt must have company, even if nothing is wrong with its node. */
-const measureShare = <L extends Probed>({ call, node, startedAt }: NodeAttempt<L>, count: number, now: number) => {
+const measureShare = <L extends Probed>({ call, node, startedAt }: NodeAttempt<L>, nodes: Nodes<L>, now: number) => {
   if (call.kind === "copy") return Infinity
   // Renewals and other small questions still go to a second node, where they wait behind nothing.
   if (node.isBusy(now) && (call.backlog !== null || call.isWrite)) return Infinity
-  const share = (call.deadline - startedAt) / Math.min(maxShares, Math.max(2, count))
+  const shares = nodes.all.length > 2 || nodes.mayHideOthers(node) ? maxShares : 2
+  const share = (call.deadline - startedAt) / shares
   return node.isPatchy(now) ? Math.min(share, 2 * node.patienceMs) : share
 }
 
@@ -76,10 +77,14 @@ export const needsClusterId = <L extends Probed>(call: Pending<L>, node: KnownNo
   nodes.all.some(({ clusterId }) => clusterId !== undefined)
 
 /** True if an open attempt is young enough, and nothing speaks against its node. */
-export const isHopeful = <L extends Probed>(call: Pending<L>, count: number, now: number): boolean =>
+export const isHopeful = <L extends Probed>(call: Pending<L>, nodes: Nodes<L>, now: number): boolean =>
   call.attempts.some((attempt) =>
-    willAnswer(attempt, now) && now - attempt.startedAt < measureShare(attempt, count, now)
+    willAnswer(attempt, now) && now - attempt.startedAt < measureShare(attempt, nodes, now)
   )
+
+/** True if a further connection to the only address is worth a try. It makes no more copies than three nodes would. */
+export const suspectsConnection = <L extends Probed>({ call, node }: NodeAttempt<L>, nodes: Nodes<L>): boolean =>
+  call.attempts.length < maxShares && nodes.mayHideOthers(node)
 
 /** True if the call should be sent to its next node now. `wasServed` is true once any node has answered the client. */
 export const isWorthSending = <L extends Probed>(
@@ -96,7 +101,9 @@ export const isWorthSending = <L extends Probed>(
   if (call.kind === "write") return isSafeForWrite(call, node, nodes, now)
   const latest = call.attempts.at(-1)
   if (isFit || latest === undefined) return true
-  return node.failure === null && now - latest.startedAt >= measureShare(latest, nodes.all.length, now)
+  // The call should take the connection that the probe has tested, instead of opening another one.
+  if (node.isSpare && node.role === null && nodes.mayHideOthers(node)) return false
+  return node.failure === null && now - latest.startedAt >= measureShare(latest, nodes, now)
 }
 
 /** True if a write could overtake an earlier one to its keys: it may follow that only on a link that keeps order. */

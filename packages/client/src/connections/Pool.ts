@@ -29,6 +29,8 @@ export interface Request {
   readonly reply: Promise<OpenReply>
   /** Rejects `reply`, or fails its body. A request that is not sent yet stays unsent. */
   readonly abort: () => void
+  /** Keeps later requests from using the connection. Call it right after the reply was read. */
+  readonly closeConnection?: () => void
 }
 
 export interface SendOptions {
@@ -118,7 +120,7 @@ class SocketPool implements Pool {
       else answer.destroy(reason)
       reject(reason)
     }
-    return { reply: promise, abort }
+    return { reply: promise, abort, closeConnection: () => void current?.socket?.destroy() }
   }
 
   close(): void {

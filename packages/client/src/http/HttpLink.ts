@@ -4,6 +4,7 @@ import { Cause, Duration, Effect, Exit, Result, type Scope, Stream } from "effec
 import type { Call } from "../calls/Call.ts"
 import type { Attempt, Failure, Link, NodeListener, NodeRole, OpenRange, OpenWatch } from "../calls/Link.ts"
 import { Unreachable } from "../calls/Unreachable.ts"
+import { judge } from "../choice/Verdicts.ts"
 import type { Endpoint } from "../connections/Endpoint.ts"
 import { describeCause, explainLoss } from "../connections/Losses.ts"
 import {
@@ -30,6 +31,11 @@ const probing: Probing = { every: Duration.seconds(5), patience: Duration.second
 const probeMs = 10_000
 
 const decoder = new TextDecoder()
+
+/** Behind a balancer, a kept connection would lead each later request to the same node that cannot serve it. */
+const closeIfUnfit = (request: Request, refusal: Failure): void => {
+  if (judge(refusal, false) === "passing") request.closeConnection?.()
+}
 
 /** An attempt without the parts that `request` does not read. */
 type RawAttempt = Omit<Attempt, "idempotencyKey">
@@ -169,6 +175,7 @@ export class HttpLink implements Link {
       }
       const refusal = judgeRefusal(this.url, reply.status, decoder.decode(reply.body), reply.headers)
       if (refusal instanceof Error) {
+        closeIfUnfit(request, refusal)
         this.#hear(reply)
         return attempt.fail(refusal)
       }
@@ -205,7 +212,7 @@ export class HttpLink implements Link {
   }
 
   /** Begins a request that ends with the scope. */
-  #openScoped(call: HttpCall): Effect.Effect<OpenReply, Failure, Scope.Scope> {
+  #openScoped(call: HttpCall): Effect.Effect<OpenReply & { readonly request: Request }, Failure, Scope.Scope> {
     return Effect.flatMap(
       Effect.acquireRelease(
         Effect.sync(() => this.#begin({ ...call, headers: { ...call.headers, ...traceHeaders() } })),
@@ -216,7 +223,11 @@ export class HttpLink implements Link {
             if (this.#requests.delete(request)) request.abort()
           })
       ),
-      ({ reply }) => Effect.tryPromise({ try: () => reply, catch: (cause) => explainLoss(this.#endpoint, cause) })
+      (request) =>
+        Effect.tryPromise({
+          try: async () => ({ ...await request.reply, request }),
+          catch: (cause) => explainLoss(this.#endpoint, cause)
+        })
     )
   }
 
@@ -233,6 +244,7 @@ export class HttpLink implements Link {
         const text = decoder.decode(yield* Effect.tryPromise({ try: reply.read, catch: lose }))
         const refusal = judgeRefusal(this.url, reply.status, text)
         if (!(refusal instanceof Error)) return yield* new Unreachable({ message: refusal.detail })
+        closeIfUnfit(reply.request, refusal)
         this.#hear(reply)
         return yield* Effect.fail(refusal)
       }

@@ -64,6 +64,32 @@ it("behind a proxy that has swallowed a request, late calls are repeated early e
   assert.strictEqual(countAttempts(), before + 1)
 })
 
+// fails-with: client-trusts-probes-of-another-connection, client-opens-connections-without-end
+it("over HTTP, an overdue call tries further connections to the only address, but no more than three in all", () => {
+  const scene = new Scene({ balancer: "leader" })
+  scene.sendsSeparately = true
+  const countByLink = () => scene.links.map(({ attempts }) => attempts.length).filter((count) => count > 0)
+  const read = scene.start("read")
+  scene.run(1600)
+  assert.deepStrictEqual(countByLink(), [1])
+  scene.run(200)
+  assert.deepStrictEqual(countByLink(), [1, 1])
+  scene.run(3100)
+  assert.deepStrictEqual(countByLink(), [1, 1, 1])
+  scene.links[2]!.attempts[0]!.succeed("value")
+  assert.strictEqual(read.result, "value")
+})
+
+it("an overdue call opens no further connection if probes share its own, or if there are other addresses", () => {
+  for (const [roles, sendsSeparately] of [[{ a: "leader" }, false], [{ a: "leader", b: "follower" }, true]] as const) {
+    const scene = new Scene(roles)
+    scene.sendsSeparately = sendsSeparately
+    scene.start("read")
+    scene.run(4900)
+    assert.lengthOf(scene.links, Object.keys(roles).length)
+  }
+})
+
 it("a copy is not asked of a second node because it is slow, and outlasts its deadline", () => {
   const scene = new Scene({ a: "leader", b: "follower" })
   const copy = scene.start("copy")

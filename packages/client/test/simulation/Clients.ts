@@ -22,6 +22,8 @@ export interface ClientWorld {
   readonly host: Host
   readonly topology: Topology
   readonly protocol: "frames" | "http"
+  /** False if each HTTP request may reach another node, as behind a proxy that reads them. */
+  readonly keepsAlive: boolean
   /** By node, in the order of the endpoints. */
   readonly wires: ReadonlyMap<string, Wire>
   /** Rises when all nodes get new addresses. Their old ones then refuse connections. */
@@ -44,6 +46,7 @@ const makeAddress = (world: ClientWorld, id: string, pick: () => string): Addres
     new SimLink({
       url: id,
       sendsSeparately: world.protocol === "http",
+      keepsAlive: world.keepsAlive,
       client: world.host,
       dial: (onReset) => {
         const node = pick()

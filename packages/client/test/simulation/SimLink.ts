@@ -1,4 +1,4 @@
-/** A link to simulated nodes. Like frames, it has one connection; or like HTTP, one for each request. */
+/** A link to simulated nodes. Like frames, it has one connection; or like HTTP, one for each open request. */
 import { type DistKv, type ServiceError, type WatchMessage, type WatchOptions, type WatchRange } from "@distkv/core"
 import { backendFor } from "@distkv/core/internal"
 import { Cause, Effect, Exit, Fiber, Option, Queue, type Scope, Stream } from "effect"
@@ -6,6 +6,7 @@ import type { Call } from "../../src/calls/Call.ts"
 import type { Attempt, Failure, Link, NodeListener, NodeRole, OpenWatch } from "../../src/calls/Link.ts"
 import { Unreachable } from "../../src/calls/Unreachable.ts"
 import type { Probed } from "../../src/choice/Job.ts"
+import { judge } from "../../src/choice/Verdicts.ts"
 import type { Connection, Host } from "./Wires.ts"
 
 type Service = DistKv["Service"]
@@ -13,6 +14,8 @@ type Service = DistKv["Service"]
 export interface SimLinkParts {
   readonly url: string
   readonly sendsSeparately: boolean
+  /** True if a later request takes the connection of an answered one, and so reaches the same node. */
+  readonly keepsAlive: boolean
   readonly client: Host
   /** Behind a proxy, each connection may lead to another node. */
   readonly dial: (onReset: () => void) => Connection
@@ -21,6 +24,7 @@ export interface SimLinkParts {
 }
 
 const silenceMs = 5000
+const idleMs = 5000
 
 const backends = new WeakMap<Service, ReturnType<typeof backendFor>>()
 
@@ -56,6 +60,8 @@ export class SimLink implements Link, Probed {
   readonly #parts: SimLinkParts
   readonly #listener: NodeListener
   readonly #lines = new Set<Line>()
+  /** Like Node's pool, the link takes the most recent one. */
+  readonly #idle: Array<{ readonly line: Line; readonly since: number }> = []
 
   constructor(parts: SimLinkParts, listener: NodeListener) {
     this.url = parts.url
@@ -73,7 +79,7 @@ export class SimLink implements Link, Probed {
     line.connection.toServer((host, kv) => {
       const role = readRole(host, kv)
       line.connection.toClient(() => {
-        this.#release(line)
+        this.#keep(line)
         this.#listener.reported(...role)
       })
     })
@@ -90,7 +96,9 @@ export class SimLink implements Link, Probed {
     }
     const answer = (exit: Exit.Exit<unknown, ServiceError>, role: ReturnType<typeof readRole>) => {
       const isWanted = losers.delete(lose)
-      this.#release(line)
+      const failure = Option.getOrUndefined(Exit.findErrorOption(exit))
+      if (failure !== undefined && judge(failure, false) === "passing") this.#release(line)
+      else this.#keep(line)
       if (this.sendsSeparately) this.#listener.reported(...role, true)
       else this.#listener.heard()
       if (!isWanted) return
@@ -174,7 +182,12 @@ export class SimLink implements Link, Probed {
   #findLine(): Line {
     const [shared] = this.#lines
     if (shared !== undefined && !this.sendsSeparately) return shared
+    for (let idle = this.#idle.pop(); idle !== undefined; idle = this.#idle.pop()) {
+      if (idle.line.connection.isOpen && this.#parts.client.runningMs - idle.since < idleMs) return idle.line
+      this.#end(idle.line)
+    }
     const connection = this.#parts.dial(() => {
+      if (this.#idle.some((idle) => idle.line === line)) return this.#end(line)
       this.#lines.delete(line)
       this.#listener.lost(new Unreachable({ message: `${this.url} has reset the connection` }))
       this.#end(line)
@@ -210,6 +223,11 @@ export class SimLink implements Link, Probed {
     if (line.isGreeted) send()
     else if (!this.sendsSeparately) line.waiting.push(send)
     else if (line.connection.server !== null) line.connection.toClient(send)
+  }
+
+  #keep(line: Line): void {
+    if (this.sendsSeparately && this.#parts.keepsAlive) this.#idle.push({ line, since: this.#parts.client.runningMs })
+    else this.#release(line)
   }
 
   #release(line: Line): void {

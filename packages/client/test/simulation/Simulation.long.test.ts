@@ -2,12 +2,14 @@
 import { assert, it } from "@effect/vitest"
 import { simulateClients } from "./Simulation.ts"
 
-// fails-with: client-repeats-without-a-number
+// fails-with: client-repeats-without-a-number, client-trusts-probes-of-another-connection
 it.each([
   [6, "frames to each node"],
   [2, "frames through a proxy"],
   [13, "HTTP by one name"],
   [14, "HTTP through a proxy"],
+  [173, "HTTP on kept connections through a balancer"],
+  [263, "HTTP through a balancer whose second connection fails too"],
   [12, "a storm"]
 ])("seed %i keeps the client's promises: %s", (seed) => {
   const { calls, changes } = simulateClients(seed)

@@ -107,6 +107,7 @@ export const simulateClients = (seed: number): Ledger["counts"] => {
     host: cluster.world.host("client"),
     topology: (["direct", "name", "proxy"] as const)[seed % 3]!,
     protocol: seed % 5 < 3 ? "frames" : "http",
+    keepsAlive: seed % 5 === 3,
     wires: new Map(ids.map((id) => [id, { isCut: false, delayMs: nearMs }])),
     era: 0,
     isLoaded: true,

@@ -76,6 +76,31 @@ describe("behind a proxy", () => {
       }))
     ))
 
+  it.live("calls over HTTP leave a balancer's connection whose node hangs", () =>
+    onNode(() =>
+      Effect.scoped(Effect.gen(function*() {
+        const { port } = new URL((yield* HttpServer).url)
+        const sockets: Array<net.Socket> = []
+        const balancer = net.createServer((socket) => {
+          socket.on("error", () => socket.destroy())
+          if (sockets.push(socket) === 1) return
+          const node = net.connect(Number(port), "127.0.0.1").on("error", () => socket.destroy())
+          socket.on("close", () => node.destroy()).pipe(node).pipe(socket)
+        })
+        yield* Effect.callback<void>((resume) => void balancer.listen(0, "127.0.0.1", () => resume(Effect.void)))
+        yield* Effect.addFinalizer(() =>
+          Effect.sync(() => {
+            balancer.close()
+            for (const socket of sockets) socket.destroy()
+          })
+        )
+        yield* (yield* DistKv).set("a", "1")
+        const endpoints = [`127.0.0.1:${(balancer.address() as net.AddressInfo).port}`]
+        const client = yield* DistKvClient.make({ endpoints, webSocket: false })
+        assert.strictEqual((yield* client.get("a", { timeout: "15 seconds" })).version, 1)
+      }))
+    ))
+
   it.live("commands and the OpenAPI document stay below the path", () =>
     onNode(() =>
       Effect.scoped(Effect.gen(function*() {

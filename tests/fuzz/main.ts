@@ -1,7 +1,7 @@
 /** `npm run fuzz`: any input must give a value or a typed error, in bounded time and memory. */
 import { type Command, start } from "@distkv/harness"
 import { once } from "node:events"
-import { mkdirSync, readFileSync, writeFileSync } from "node:fs"
+import { mkdirSync, readFileSync, realpathSync, writeFileSync } from "node:fs"
 import { join, sep } from "node:path"
 import { build } from "rolldown"
 import { endWithUsage, parseNumber, readCommandLine } from "../../scripts/arguments.mjs"
@@ -45,7 +45,8 @@ const fuzz = async (jazzer: Command, target: Target, seconds: number): Promise<b
   mkdirSync(corpus, { recursive: true })
   const { listSeeds } = await loadHarness(target)
   for (const [i, seed] of listSeeds().entries()) writeFileSync(join(corpus, `seed-${i}`), seed)
-  const own = ["--sync", "--includes", folder, "--timeout", `${limits.ms}`, "--disableBugDetectors", ".*"]
+  // Jazzer compares the real paths of modules, and the queue makes `results` a link.
+  const own = ["--sync", "--includes", realpathSync(folder), "--timeout", `${limits.ms}`, "--disableBugDetectors", ".*"]
   const ofLibFuzzer = [
     `-max_total_time=${seconds}`,
     `-max_len=${target.maxInputBytes}`,

@@ -11,6 +11,7 @@
  * - If a node can serve a call that may be repeated, the call is served once its turn has come.
  * - A `write` is sent to a second node only if the first certainly did not execute it.
  * - A write is sent only after earlier writes to its keys have ended, or behind them on a link that keeps the order.
+ * - A write that the former cluster may have executed is not sent to the one that the client has moved to.
  * - No call ends with the answer of a node that has named another cluster than the chosen one.
  * - A failure says "not applied" only if no attempt can have taken effect, and "unknown" only if one was sent.
  */
@@ -88,6 +89,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
       meets: (chosen, other) => clusterEvents?.meets(chosen, other),
       moves: (chosen, other) => {
         this.#sessions.discardAll()
+        for (const call of this.#calls) call.hasFormerKey = call.key !== undefined
         clusterEvents?.moves(chosen, other)
       }
     })
@@ -224,6 +226,14 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     this.#sessions.number(call)
   }
 
+  /** The new cluster cannot tell whether the former one has executed the write, and may know its session's id too. */
+  #beginAfterMove(call: Pending<L>, now: number): void {
+    call.hasFormerKey = false
+    for (const attempt of call.attempts.splice(0)) attempt.giveUp()
+    if (call.doubt === null) this.#begin(call, now)
+    else this.#finish(call, call.doubt, undefined)
+  }
+
   /** Takes the next step of a call, if one is due. */
   #advance(call: Pending<L>, now: number): void {
     if (call.isOver) return
@@ -246,7 +256,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
       this.#waiting.add(call)
       if (node.failure !== null) this.#awaitNode(call, node, now)
       else if (call.kind === "write") node.probe(now, node.role === "leaderless" ? node.patienceMs : 0)
-      else if (needsClusterId(call, node, this.#nodes)) node.probe(now, 0)
+      else if (needsClusterId(call, node, this.#nodes, now)) node.probe(now, 0)
     }
   }
 
@@ -281,6 +291,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   }
 
   #send(call: Pending<L>, node: KnownNode<L>, now: number): void {
+    if (call.hasFormerKey) return this.#beginAfterMove(call, now)
     if (couldOvertake(call, node)) return void (call.hasQueued = true)
     if (!this.#shedding.trials.admit(call, node)) return
     if (call.turn?.before != null) { for (const { write } of call.turn.before) write.isFollowed = true }

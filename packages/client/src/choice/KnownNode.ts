@@ -13,6 +13,8 @@ const mostAvoidMs = 30_000
 const mostPauseMs = 5000
 /** A report is recent enough for a write that cannot be repeated. */
 const recentMs = 500
+/** Another node needs longer than this to take over an address and to found a cluster there. */
+const sameNodeMs = 2000
 /** After a report of no leader, other requests through the same proxy may still wait at that node. */
 const leaderlessEchoMs = 2000
 /** After a request was overtaken by its repetition, the proxy may swallow others for this long. */
@@ -130,6 +132,11 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   /** True if the node has reported a leader, and was heard just now. */
   isConfirmed(now: number): boolean {
     return (this.role === "leader" || this.role === "follower") && now - this.#heardAt < recentMs
+  }
+
+  /** True if the next call reaches the node that has last reported: on the same connection, or soon after it. */
+  isIdentified(now: number): boolean {
+    return this.role !== null && (this.link.sendsSeparately ? now - this.#heardAt < sameNodeMs : this.isConnected)
   }
 
   isAvoided(now: number): boolean {

@@ -81,6 +81,8 @@ export class Pending<L extends Probed> {
   key: IdempotencyKey | undefined
   /** The session that has given the key; null for the caller's own key. */
   session: { settle(sequence: number): void } | null = null
+  /** True if the client has moved to another cluster since the write got its key. */
+  hasFormerKey = false
   /** The queue in which the call counts, and its number there. */
   backlog: Backlog | null = null
   backlogNumber = 0

@@ -69,11 +69,17 @@ const willAnswer = <L extends Probed>({ call, node }: NodeAttempt<L>, now: numbe
     : node.canServe(call.job.needsLeader, now)
 
 /**
- * True if a write must wait until the endpoint has named its cluster. The write's session would not keep another
- * cluster from executing it, because two clusters can have sessions with the same id.
+ * True if a write must wait until the endpoint has named its cluster, or named it again. The write's session would not
+ * keep another cluster from executing it, because two clusters can have sessions with the same id. With a single link,
+ * the client would move to that cluster anyway.
  */
-export const needsClusterId = <L extends Probed>(call: Pending<L>, node: KnownNode<L>, nodes: Nodes<L>): boolean =>
-  node.role === null && node.clusterId === undefined && node.failure === null && !node.isSpare && call.isWrite &&
+export const needsClusterId = <L extends Probed>(
+  call: Pending<L>,
+  node: KnownNode<L>,
+  nodes: Nodes<L>,
+  now: number
+): boolean =>
+  call.isWrite && nodes.all.length > 1 && node.failure === null && !node.isIdentified(now) &&
   nodes.all.some(({ clusterId }) => clusterId !== undefined)
 
 /** True if an open attempt is young enough, and nothing speaks against its node. */
@@ -94,7 +100,7 @@ export const isWorthSending = <L extends Probed>(
   wasServed: boolean,
   now: number
 ): boolean => {
-  if (node.isForeign || needsClusterId(call, node, nodes)) return false
+  if (node.isForeign || needsClusterId(call, node, nodes, now)) return false
   const isFit = Nodes.rank(node, call.job.needsLeader, now) < unfit
   // One probe finds out when the node is back, instead of thousands of calls.
   if (!isFit && wasServed && node.failure?._tag === "Unreachable") return false

@@ -82,6 +82,7 @@ export class Sessions<L extends Probed> {
   number(call: Pending<L>): void {
     call.session = null
     call.key = undefined
+    call.hasFormerKey = false
     call.kind = "write"
     if (this.#held.size === 0 && this.#assign(call)) return this.#host.release(call)
     call.isHeld = true

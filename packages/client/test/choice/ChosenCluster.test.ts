@@ -230,3 +230,60 @@ it("opens a second connection if a load balancer has led to a node of another cl
   scene.links[1]?.attempts[0]?.succeed("own")
   assert.deepStrictEqual([read.result, first.attempts.length], ["own", 0])
 })
+
+// fails-with: client-writes-to-an-unknown-cluster
+it("sends no write through a further connection to a node of another cluster", () => {
+  const { a, b, c, scene } = begin("b")
+  const write = scene.start("numbered")
+  b.openings[0]!.succeed({ session: "7" })
+  b.attempts.pop()!.lose("closed")
+  for (const link of [b, c]) {
+    stop(scene, link)
+    link.attempts.pop()?.lose("closed")
+  }
+  report(a, "leaderless", "c2")
+  a.attempts.pop()?.lose("closed")
+  // The further connections do not answer their probes yet.
+  scene.roles["a"] = null
+  scene.run(1000)
+  assert.isAbove(scene.links.filter(({ url }) => url === "a").length, 1)
+  assert.deepStrictEqual([scene.countAttempts(), write], [{}, {}])
+})
+
+// fails-with: client-trusts-an-old-report
+it.each([true, false])("asks an idle follower for its cluster again before a write (HTTP: %s)", (sendsSeparately) => {
+  const scene = new Scene({ a: "follower", b: "leader", c: "follower" })
+  scene.sendsSeparately = sendsSeparately
+  scene.start("read")
+  const [a, b, c] = [scene.link("a"), scene.link("b"), scene.link("c")]
+  for (const link of [a, b, c]) report(link, link.role!)
+  a.attempts.pop()!.succeed(null)
+  scene.run(3000)
+  if (!sendsSeparately) a.listener.idled!()
+  Object.assign(a, { role: "leader", clusterId: "c2" })
+
+  report(b, "leader")
+  const write = scene.start("numbered")
+  b.openings[0]!.succeed({ session: "7" })
+  b.attempts.pop()!.lose("closed")
+  stop(scene, b)
+  scene.run(10)
+  assert.deepStrictEqual(scene.countAttempts(), { c: 1 })
+  c.attempts[0]!.succeed("own")
+  assert.strictEqual(write.result, "own")
+})
+
+// fails-with: client-takes-a-write-to-another-cluster
+it("does not repeat a write in the cluster that it moves to, and gives an unsent one a new session", () => {
+  const { a, b, c, scene } = begin("b")
+  report(a, "leader", "c2")
+  const sent = scene.start("numbered")
+  b.openings[0]!.succeed({ session: "7" })
+  b.role = scene.roles["b"] = null
+  stop(scene, c)
+  const unsent = scene.start("numbered", { isSent: false })
+  scene.run(4500)
+  assert.deepStrictEqual([sent.failure?._tag, unsent, a.attempts.length], ["OutcomeUnknown", {}, 0])
+  a.openings[0]!.succeed({ session: "9" })
+  assert.deepStrictEqual(a.attempts.map(({ idempotencyKey }) => idempotencyKey), [{ session: "9", sequence: 1 }])
+})

@@ -12,6 +12,9 @@ export class FakeLink implements Probed {
   readonly openings: Array<Attempt> = []
   /** The answer to probes; null if the node is silent. */
   role: NodeRole | null
+  /** Set if nothing listens at the address. */
+  refusal: Failure | null = null
+  wasProbed = false
   isClosed = false
   /** Set if the node belongs to another cluster than the scene's. */
   clusterId: string | undefined
@@ -30,10 +33,11 @@ export class FakeLink implements Probed {
   }
 
   probe(): void {
-    this.#scene.after(
-      1,
-      () => this.role !== null && this.listener.reported(this.role, this.clusterId ?? this.#scene.clusterId)
-    )
+    this.wasProbed = true
+    this.#scene.after(1, () => {
+      if (this.refusal !== null) this.listener.lost(this.refusal)
+      else if (this.role !== null) this.listener.reported(this.role, this.clusterId ?? this.#scene.clusterId)
+    })
   }
 
   close(): void {

@@ -204,3 +204,24 @@ it.live("a connection is closed after its node had no leader, but not after it w
       assert.strictEqual(sockets.size, connections, error._tag)
     }
   }))
+
+it.live("a link is transferring while large requests are open, or a reply is incomplete", () =>
+  Effect.gen(function*() {
+    const responses = yield* Queue.unbounded<ServerResponse>()
+    const { begin, link } = yield* linkTo(yield* serve((_, response) => Queue.offerUnsafe(responses, response)))
+    const upload: Call = { name: "set", args: ["k", new Uint8Array(10_000)], options: undefined }
+    const first = begin(upload)
+    assert.isFalse(link.isTransferring)
+    const second = begin(upload)
+    assert.isTrue(link.isTransferring)
+    for (const response of yield* Queue.takeN(responses, 2)) response.end(written)
+    yield* Effect.all([first.outcome, second.outcome])
+    assert.isFalse(link.isTransferring)
+
+    const { outcome } = begin(set)
+    const response = yield* Queue.take(responses)
+    response.write(written.slice(0, 1))
+    while (!link.isTransferring) yield* Effect.sleep(1)
+    response.destroy()
+    assert.deepStrictEqual([yield* outcome, link.isTransferring], ["lost", false])
+  }))

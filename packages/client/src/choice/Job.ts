@@ -41,6 +41,8 @@ export interface Probed {
   readonly url: string
   /** True if each call travels alone, so that a proxy may send two calls to different nodes. */
   readonly sendsSeparately: boolean
+  /** True while so much data is on its way that a slow network would explain a late answer. */
+  readonly isTransferring?: boolean
   /** True if writes that are sent now reach one node in their order. */
   readonly keepsOrder: boolean
   probe(): void

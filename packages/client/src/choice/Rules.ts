@@ -88,9 +88,12 @@ export const isHopeful = <L extends Probed>(call: Pending<L>, nodes: Nodes<L>, n
     willAnswer(attempt, now) && now - attempt.startedAt < measureShare(attempt, nodes, now)
   )
 
-/** True if a further connection to the only address is worth a try. It makes no more copies than three nodes would. */
+/**
+ * True if a further connection to the only address is worth a try. It makes no more copies than three nodes would, and
+ * none during a transfer, which would have to share a slow network with them.
+ */
 export const suspectsConnection = <L extends Probed>({ call, node }: NodeAttempt<L>, nodes: Nodes<L>): boolean =>
-  call.attempts.length < maxShares && nodes.mayHideOthers(node)
+  call.attempts.length < maxShares && nodes.mayHideOthers(node) && !nodes.all.some(({ link }) => link.isTransferring)
 
 /** True if the call should be sent to its next node now. `wasServed` is true once any node has answered the client. */
 export const isWorthSending = <L extends Probed>(

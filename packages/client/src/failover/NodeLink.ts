@@ -55,6 +55,10 @@ export class NodeLink extends LazyLink implements Probed {
     return this.#frames === null && this.#usesHttp
   }
 
+  get isTransferring(): boolean {
+    return this.#http?.isTransferring === true
+  }
+
   get keepsOrder(): boolean {
     return this.#frames !== null
   }

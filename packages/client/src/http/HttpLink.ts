@@ -30,6 +30,9 @@ const probing: Probing = { every: Duration.seconds(5), patience: Duration.second
 /** After this time a probe is given up, so that the next one can use a new connection. */
 const probeMs = 10_000
 
+/** Open requests with more than this may still be uploading. The system's buffers hide their progress. */
+const smallUploadBytes = 16 * 1024
+
 const decoder = new TextDecoder()
 
 /** Behind a balancer, a kept connection would lead each later request to the same node that cannot serve it. */
@@ -48,6 +51,9 @@ export class HttpLink implements Link {
   readonly #posting = new Posting()
   #role: NodeRole | undefined
   #clusterId: string | undefined
+  /** The length of the bodies of the open calls, and the number of replies that are still arriving. */
+  #uploadBytes = 0
+  #downloads = 0
   #isProbing = false
   #isClosed = false
 
@@ -59,6 +65,10 @@ export class HttpLink implements Link {
 
   get url(): string {
     return this.#endpoint.url
+  }
+
+  get isTransferring(): boolean {
+    return this.#uploadBytes > smallUploadBytes || this.#downloads > 0
   }
 
   /** Does nothing while an earlier probe waits. */
@@ -136,13 +146,19 @@ export class HttpLink implements Link {
   }
 
   /** The whole reply, or the reason why there is none. */
-  async #read(request: Request): Promise<Reply | Failure> {
+  async #read(request: Request, uploadBytes = 0): Promise<Reply | Failure> {
+    let isDownloading = false
+    this.#uploadBytes += uploadBytes
     try {
       const { headers, read, status } = await request.reply
+      isDownloading = true
+      this.#downloads++
       return { status, headers, body: await read() }
     } catch (cause) {
       return explainLoss(this.#endpoint, this.#isClosed ? "the client is closed" : cause)
     } finally {
+      this.#uploadBytes -= uploadBytes
+      if (isDownloading) this.#downloads--
       this.#requests.delete(request)
     }
   }
@@ -158,7 +174,7 @@ export class HttpLink implements Link {
       isAbandoned = true
       if (this.#requests.has(request)) request.abort()
     }
-    void this.#read(request).then((reply) => {
+    void this.#read(request, sent.body?.length).then((reply) => {
       if (isAbandoned) return
       if (reply instanceof Error) {
         if (reply._tag === "Unreachable") attempt.lose(reply.message)

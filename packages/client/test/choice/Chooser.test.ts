@@ -80,6 +80,16 @@ it("over HTTP, an overdue call tries further connections to the only address, bu
   assert.strictEqual(read.result, "value")
 })
 
+// fails-with: client-copies-a-slow-transfer
+it("an overdue call is not copied while data is on its way", () => {
+  const scene = new Scene({ a: "leader" })
+  scene.sendsSeparately = true
+  scene.start("read")
+  scene.link("a").isTransferring = true
+  scene.run(4900)
+  assert.deepStrictEqual(scene.countAttempts(), { a: 1 })
+})
+
 it("an overdue call opens no further connection if probes share its own, or if there are other addresses", () => {
   for (const [roles, sendsSeparately] of [[{ a: "leader" }, false], [{ a: "leader", b: "follower" }, true]] as const) {
     const scene = new Scene(roles)

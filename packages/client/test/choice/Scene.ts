@@ -15,6 +15,7 @@ export class FakeLink implements Probed {
   /** Set if nothing listens at the address. */
   refusal: Failure | null = null
   wasProbed = false
+  isTransferring = false
   isClosed = false
   /** Set if the node belongs to another cluster than the scene's. */
   clusterId: string | undefined

@@ -39,6 +39,7 @@ const differences: Readonly<Record<string, string>> = {
   "`PFCOUNT`": "It only reads, and caches no count in the value.",
   "`SCRIPT KILL`": "It finds no script to kill. Commands wait for a slow script, and never get `BUSY`.",
   "`SLOWLOG`": "It times the execution without the commit, includes `EXEC`, and begins anew under each owner.",
+  "`SORT` and `…STORE`": "A result that replaces a key of another type wakes the clients that wait for it.",
   "`SORT`": "`ALPHA` compares bytes, in any locale.",
   "`WAIT`": "It never waits, since each answered write is on a quorum. It returns the size of that quorum minus one.",
   "`WATCH`": "It also aborts after a change of owner.",

@@ -20,6 +20,14 @@ const sort = (items: Array<unknown>): unknown => items.map((item) => JSON.string
 const toPairs = (items: Array<unknown>): Array<Array<unknown>> =>
   items.flatMap((item, i) => i % 2 === 0 ? [[item, items[i + 1]]] : [])
 
+/** The order of a script's table depends on its fields, such as `lag`. */
+const sortMaps = (reply: unknown): unknown => {
+  if (Array.isArray(reply)) return reply.map(sortMaps)
+  if (typeof reply !== "object" || reply === null || !("map" in reply)) return reply
+  const fields = toPairs(sortMaps(reply.map) as Array<unknown>)
+  return { map: fields.toSorted(([a], [b]) => String(a).localeCompare(String(b))).flat() }
+}
+
 const shapeOf = (reply: unknown): unknown => {
   if (Array.isArray(reply)) return reply.map(shapeOf)
   return reply === null || (typeof reply === "string" && /^-[A-Z]/.test(reply)) ? reply : typeof reply
@@ -32,14 +40,17 @@ const roundTimes = (reply: unknown, isIdle: boolean = false): unknown => {
   if (typeof reply !== "object" || reply === null) return reply
   if (!Array.isArray(reply)) return Object.entries(reply).map(([kind, items]) => [kind, roundTimes(items)])
   const isPending = reply.length === 4 && typeof reply[0] === "string" && typeof reply[3] === "number"
-  // The lag of Redis 7.0 includes entries that are gone. So lags are compared in a test of their own.
-  const items = reply.map((item, i) => reply[i - 1] === "lag" ? null : item)
-  return items.map((item, i) => roundTimes(item, reply[i - 1] === "idle" || (isPending && i === 2)))
+  // The lag of Redis 7.0 includes entries that are gone. So lags are compared in a test of their own. The name goes
+  // too, because a script's table drops a field whose value is null.
+  const items = reply.filter((item, i) => item !== "lag" && reply[i - 1] !== "lag")
+  return items.map((item, i) => roundTimes(item, items[i - 1] === "idle" || (isPending && i === 2)))
 }
 
 export const normalize = (request: Request, reply: unknown): unknown => {
   const name = request[0]!
-  if (name === "EVAL" && callingScripts.includes(request[1]!)) return normalize(request.slice(3), reply)
+  if (name === "EVAL" && callingScripts.includes(request[1]!)) {
+    return normalize(request.slice(3), request[3] === "XINFO" ? sortMaps(reply) : reply)
+  }
   if (name.includes("RAND")) return shapeOf(reply)
   // Deadlines are hours, years or decades away, and absolute ones are compared exactly.
   if (name.endsWith("TTL") && typeof reply === "number" && reply > 0) return reply < 1e6 ? "short" : "long"

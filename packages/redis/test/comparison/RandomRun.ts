@@ -37,11 +37,20 @@ const compareKeys = async (comparison: Comparison, peer: Peer): Promise<void> =>
   }
 }
 
+/** Redis 7.0 leaves a client blocked if its key gets the right type by being overwritten. The engine serves it. */
+const mayOverwrite = ({ ours, peers }: Comparison, id: number, keys: ReadonlyArray<string>): boolean => {
+  const first = peers[0]!.id
+  const [own, seen] = [id, first].map((one) => ours.engine.stateOf(one).database ?? 0)
+  return keys.some((key) => own !== seen || ours.call(["TYPE", key], first) !== "+none")
+}
+
 /** Redis serves swapped keys in a random order, and wakes `XREAD` with no entries if the new ones are already gone. */
 const unblockIfUnpredictable = async (comparison: Comparison, words: ReadonlyArray<string>): Promise<void> => {
   const mayLackEntries = words.some((word) => /^(MAXLEN|MINID|XDEL|RENAME|COPY|MOVE|SETID)/.test(word))
-  for (const [{ id }, [name]] of comparison.blocked) {
-    if (words.includes("SWAPDB") || (name!.startsWith("XREAD") && mayLackEntries)) {
+  for (const [{ id }, blocked] of comparison.blocked) {
+    const isEmptyRead = blocked[0]!.startsWith("XREAD") && mayLackEntries
+    const stored = words.some((word) => word.endsWith("STORE")) ? blocked.filter((key) => words.includes(key)) : []
+    if (words.includes("SWAPDB") || isEmptyRead || mayOverwrite(comparison, id, stored)) {
       await comparison.send(comparison.peers[0]!, ["CLIENT", "UNBLOCK", String(id)])
     }
   }

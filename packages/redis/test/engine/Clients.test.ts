@@ -63,6 +63,15 @@ it("blocked clients are served in order and through chains of moves, unless they
   assert.deepEqual([2, 3, 4, 5].map((client) => owner.take(client)), [[], ["job"], [], [["b", "job"]]])
 })
 
+it("a client that waits for a list is served when SORT replaces a key of another type", () => {
+  const owner = new TestEngine()
+  owner.call("BLPOP a 0", 2)
+  owner.call("SADD a 1")
+  assert.isEmpty(owner.take(2))
+  owner.call("SORT a STORE a")
+  assert.deepEqual(owner.take(2), [["a", "1"]])
+})
+
 it("SWAPDB serves a blocked client", () => {
   const owner = new TestEngine()
   owner.call("BLPOP a 0", 2)

@@ -48,7 +48,10 @@ const mayOverwrite = ({ ours, peers }: Comparison, id: number, keys: ReadonlyArr
 const unblockIfUnpredictable = async (comparison: Comparison, words: ReadonlyArray<string>): Promise<void> => {
   const mayLackEntries = words.some((word) => /^(MAXLEN|MINID|XDEL|RENAME|COPY|MOVE|SETID)/.test(word))
   for (const [{ id }, blocked] of comparison.blocked) {
-    const isEmptyRead = blocked[0]!.startsWith("XREAD") && mayLackEntries
+    // `XGROUP DESTROY` wakes all readers of its stream, also those whose entries were gone before they asked.
+    const isWoken = blocked[0] === "XREAD" &&
+      words.some((word, i) => word === "DESTROY" && blocked.includes(words[i + 1]!))
+    const isEmptyRead = isWoken || (blocked[0]!.startsWith("XREAD") && mayLackEntries)
     const stored = words.some((word) => word.endsWith("STORE")) ? blocked.filter((key) => words.includes(key)) : []
     if (words.includes("SWAPDB") || isEmptyRead || mayOverwrite(comparison, id, stored)) {
       await comparison.send(comparison.peers[0]!, ["CLIENT", "UNBLOCK", String(id)])

@@ -209,14 +209,16 @@ it.live("a link is transferring while large requests are open, or a reply is inc
   Effect.gen(function*() {
     const responses = yield* Queue.unbounded<ServerResponse>()
     const { begin, link } = yield* linkTo(yield* serve((_, response) => Queue.offerUnsafe(responses, response)))
-    const upload: Call = { name: "set", args: ["k", new Uint8Array(10_000)], options: undefined }
-    const first = begin(upload)
-    assert.isFalse(link.isTransferring)
-    const second = begin(upload)
-    assert.isTrue(link.isTransferring)
-    for (const response of yield* Queue.takeN(responses, 2)) response.end(written)
-    yield* Effect.all([first.outcome, second.outcome])
-    assert.isFalse(link.isTransferring)
+    for (const sizes of [[5000], [4000, 4000, 4000, 4000, 4000]]) {
+      const outcomes = sizes.map((size) => {
+        assert.isFalse(link.isTransferring)
+        return begin({ name: "set", args: ["k", new Uint8Array(size)], options: undefined }).outcome
+      })
+      assert.isTrue(link.isTransferring)
+      for (const response of yield* Queue.takeN(responses, sizes.length)) response.end(written)
+      yield* Effect.all(outcomes)
+      assert.isFalse(link.isTransferring)
+    }
 
     const { outcome } = begin(set)
     const response = yield* Queue.take(responses)

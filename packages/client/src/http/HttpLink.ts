@@ -30,7 +30,11 @@ const probing: Probing = { every: Duration.seconds(5), patience: Duration.second
 /** After this time a probe is given up, so that the next one can use a new connection. */
 const probeMs = 10_000
 
-/** Open requests with more than this may still be uploading. The system's buffers hide their progress. */
+/**
+ * One open request with more than the first size, or all with more than the second, may still be uploading. The
+ * system's buffers hide their progress. A smaller request takes no longer than the TLS handshake for its copy.
+ */
+const smallRequestBytes = 4 * 1024
 const smallUploadBytes = 16 * 1024
 
 const decoder = new TextDecoder()
@@ -51,9 +55,9 @@ export class HttpLink implements Link {
   readonly #posting = new Posting()
   #role: NodeRole | undefined
   #clusterId: string | undefined
-  /** The length of the bodies of the open calls, and the number of replies that are still arriving. */
+  /** The length of the bodies of the open calls, and the number of those that are large or receive their reply. */
   #uploadBytes = 0
-  #downloads = 0
+  #transfers = 0
   #isProbing = false
   #isClosed = false
 
@@ -68,7 +72,7 @@ export class HttpLink implements Link {
   }
 
   get isTransferring(): boolean {
-    return this.#uploadBytes > smallUploadBytes || this.#downloads > 0
+    return this.#uploadBytes > smallUploadBytes || this.#transfers > 0
   }
 
   /** Does nothing while an earlier probe waits. */
@@ -147,18 +151,19 @@ export class HttpLink implements Link {
 
   /** The whole reply, or the reason why there is none. */
   async #read(request: Request, uploadBytes = 0): Promise<Reply | Failure> {
-    let isDownloading = false
+    let isTransfer = uploadBytes > smallRequestBytes
+    if (isTransfer) this.#transfers++
     this.#uploadBytes += uploadBytes
     try {
       const { headers, read, status } = await request.reply
-      isDownloading = true
-      this.#downloads++
+      if (!isTransfer) this.#transfers++
+      isTransfer = true
       return { status, headers, body: await read() }
     } catch (cause) {
       return explainLoss(this.#endpoint, this.#isClosed ? "the client is closed" : cause)
     } finally {
       this.#uploadBytes -= uploadBytes
-      if (isDownloading) this.#downloads--
+      if (isTransfer) this.#transfers--
       this.#requests.delete(request)
     }
   }

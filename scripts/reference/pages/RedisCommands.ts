@@ -43,6 +43,7 @@ const differences: Readonly<Record<string, string>> = {
   "`SORT`": "`ALPHA` compares bytes, in any locale.",
   "`WAIT`": "It never waits, since each answered write is on a quorum. It returns the size of that quorum minus one.",
   "`WATCH`": "It also aborts after a change of owner.",
+  "`XGROUP DESTROY`": "It never wakes a blocked `XREAD`.",
   "`XINFO GROUPS`": "`lag` leaves out the entries that were trimmed or deleted before the group read them.",
   "`XADD`, `XTRIM`": "With `~`, they remove entries in blocks of 100, unless fewer than 100 are to stay."
 }

@@ -5,10 +5,11 @@
 import type * as Promises from "@distkv/promises"
 import { randomUUID } from "node:crypto"
 import { writeFileSync } from "node:fs"
-import { createRequire } from "node:module"
+import { createRequire, syncBuiltinESMExports } from "node:module"
 import { getPriority } from "node:os"
 import { setTimeout as sleep } from "node:timers/promises"
 import { setFlagsFromString } from "node:v8"
+import threads, { type WorkerOptions } from "node:worker_threads"
 import { type Cluster, fillKeys, type Load, loads } from "./Loads.ts"
 import { type Row, type RowName, rows } from "./Rows.ts"
 
@@ -36,6 +37,20 @@ const beginRow = (): number => getPriority(-1)
 const endRow = (): number => getPriority(-2)
 
 const collectYoungGarbage = (): void => gc!({ type: "minor" })
+
+/**
+ * Lets each thread that runs a text collect its young garbage twice at the end of that text. Its first collections move
+ * all that it has loaded, which happens once in its life, and would otherwise add several percent to an arbitrary row.
+ */
+const collectAtThreadStarts = (): void => {
+  const collect = `\n;gc({ type: "minor" })`
+  threads.Worker = class extends threads.Worker {
+    constructor(program: string | URL, options?: WorkerOptions) {
+      super(options?.eval ? `${String(program)}${collect}${collect}` : program, options)
+    }
+  }
+  syncBuiltinESMExports()
+}
 
 /** Ends the process if a call hangs, since the nodes would idle for ever. */
 const withDeadline = <A>(what: string, work: Promise<A>): Promise<A> => {
@@ -102,6 +117,7 @@ const countRow = async (cluster: Cluster, name: RowName): Promise<number> => {
   return polls
 }
 
+collectAtThreadStarts()
 const cluster = await withDeadline("the start", openCluster())
 await withDeadline("writing the keys", fillKeys(cluster))
 const { term } = await cluster.leader.status()

@@ -175,9 +175,10 @@ describe("a whole node behind HTTP", () => {
         const fiber = yield* Effect.forkChild(
           Effect.forEach(Array.from({ length: 300 }, (_, i) => i), write, { concurrency: "unbounded" })
         )
-        // While the disk does nothing at all.
-        yield* Deferred.await(allRefused)
-        yield* Deferred.succeed(goesOn, undefined)
+        // While the disk does nothing at all. A wrong reply ends the wait, and fails the test.
+        yield* Effect.raceFirst(Deferred.await(allRefused), Fiber.join(fiber)).pipe(
+          Effect.ensuring(Deferred.succeed(goesOn, undefined))
+        )
         const done = (yield* Fiber.join(fiber)).flatMap(({ status }, i) => status === 200 ? [`k${i}`] : [])
         assert.lengthOf(done, 2)
         const { entries } = yield* client.list({ limit: 1000 })

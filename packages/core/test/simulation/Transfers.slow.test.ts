@@ -180,9 +180,16 @@ describe("leadership transfer", () => {
     const cluster = SimCluster.make({ nodes: 3 })
     const leader = leaderOf(cluster)
     const load = new Load(cluster, followersOf(cluster)).run(50)
+    // The others would also elect quickly once its links have closed, so the gap alone proves no transfer.
+    const told: Array<string> = []
+    cluster.network.filter = ({ message, to }) => {
+      if (message._tag === "TimeoutNow") told.push(to)
+      return "deliver"
+    }
     cluster.node(leader).close()
     load.run(2 * T).finish()
     assert.isFalse(cluster.node(leader).isRunning)
+    assert.deepStrictEqual([...new Set(told)], [cluster.leader()], "the new leader was told to campaign")
     assert.deepStrictEqual(load.failures, [])
     assert.isAtMost(load.longestGapMs, T)
     load.audit(cluster.leader()!)

@@ -59,7 +59,7 @@ it("ends its thread after the last holder, and starts another for a later call",
   await threads.run(stat)
   releaseFirst()
   releaseLast()
-  await vi.waitUntil(() => started[0]!.hasEnded, { timeout: 30_000 })
+  await vi.waitUntil(() => started[0]!.hasEnded, { timeout: 20_000 })
   const release = threads.hold()
   await threads.run(stat)
   release()

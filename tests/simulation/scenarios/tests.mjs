@@ -24,10 +24,10 @@ const first = new RegExp(`^((?:${idPattern}[,:]? )+)`)
 const last = new RegExp(`\\(((?:${idPattern}(?:, )?)+)\\)`)
 const list = (/** @type {string} */ text) => text.split(/[\s,:]+/).filter((word) => word !== "")
 const tag = /^\s*(?:\/\/|\*|#)?\s*(scenario|fails-with|bug):\s*(.+?)\s*$/
-const testBegins = /^\s*(?:it|test)(?:\.\w+)*\(/
+const testBegins = /^\s*(?:it|test)(?:\.\w+)*[(<]/
 const anyString = /(["`])((?:(?!\1).)*)\1/
-/** A table or a condition comes before the test's name, and may have strings of its own. */
-const beforeName = /^\s*[\w.]+\.(?:each|for|runIf|skipIf)\(.*?\)\((?=\s*["`]|name\b)/s
+/** A table, its type or a condition comes before the test's name, and may have strings of its own. */
+const beforeName = /^\s*[\w.]+\.(?:each|for|runIf|skipIf)[(<].*?\)\((?=\s*["`]|name\b)/s
 
 const listFiles = (/** @type {string} */ root) =>
   execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard", "-z"], { cwd: root, encoding: "utf8" })

@@ -41,6 +41,7 @@ const collectYoungGarbage = (): void => gc!({ type: "minor" })
 /**
  * Lets each thread that runs a text collect its young garbage twice at the end of that text. Its first collections move
  * all that it has loaded, which happens once in its life, and would otherwise add several percent to an arbitrary row.
+ * That covers the threads for commits. Those for files stay in their loop, and so get there only when they end.
  */
 const collectAtThreadStarts = (): void => {
   const collect = `\n;gc({ type: "minor" })`

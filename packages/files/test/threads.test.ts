@@ -46,7 +46,7 @@ it("passes a call that hangs on another thread, whose files stay open after it h
   vi.spyOn(started[0]!, "isIdle", "get").mockReturnValue(false)
   const descriptor = await threads.run({ name: "open", args: [path, "r"] }) as number
   onTestFinished(() => fs.closeSync(descriptor))
-  await vi.waitUntil(() => started[1]!.hasEnded, { timeout: 30_000 })
+  await vi.waitUntil(() => started[1]!.hasEnded, { timeout: 20_000 })
   assert.strictEqual(await threads.run({ name: "readFile", args: [descriptor, "utf8"] }), "text")
   assert.lengthOf(started, 3)
 })

@@ -1,33 +1,15 @@
-/** The real client on a simulated host, and its load. */
+/** Callers that await each call, and give each write a key of its own. */
 import { type DistKv, Op, type ServiceError } from "@distkv/core"
-import type { Prng, SimCluster } from "@distkv/simulator"
 import { Cause, Effect, Exit, Stream } from "effect"
 import type { Call } from "../../src/calls/Call.ts"
-import type { Address, Resolve } from "../../src/choice/Job.ts"
-import { makeChooser, makeTimers, remoteOverChooser } from "../../src/failover/Cluster.ts"
-import { makeService } from "../../src/service/Service.ts"
+import { type ClientSite, makeClient } from "./ClientSite.ts"
 import { type Ledger, timeoutMs } from "./Ledger.ts"
-import { SimLink } from "./SimLink.ts"
-import { Connection, type Host, type Wire } from "./Wires.ts"
+import type { LinkEvents } from "./SimLink.ts"
 
 type Service = DistKv["Service"]
 
-/** An endpoint for each node, one name for all of them, or one proxy in front of them. */
-export type Topology = "direct" | "name" | "proxy"
-
-export interface ClientWorld {
-  readonly cluster: SimCluster
+export interface ClientWorld extends ClientSite {
   readonly ledger: Ledger
-  readonly random: Prng
-  readonly host: Host
-  readonly topology: Topology
-  readonly protocol: "frames" | "http"
-  /** False if each HTTP request may reach another node, as behind a proxy that reads them. */
-  readonly keepsAlive: boolean
-  /** By node, in the order of the endpoints. */
-  readonly wires: ReadonlyMap<string, Wire>
-  /** Rises when all nodes get new addresses. Their old ones then refuse connections. */
-  era: number
   isLoaded: boolean
   /** False in a storm. */
   readonly hasOneFault: boolean
@@ -39,58 +21,6 @@ const findKey = (call: Call): string | undefined =>
   call.name === "set" ? call.args[0] : call.name === "txn" ? (call.args[0].then![0] as SetOp).set.key : undefined
 
 type SetOp = ReturnType<typeof Op.set>
-
-const makeAddress = (world: ClientWorld, id: string, pick: () => string): Address<SimLink> => ({
-  id,
-  link: (listener) =>
-    new SimLink({
-      url: id,
-      sendsSeparately: world.protocol === "http",
-      keepsAlive: world.keepsAlive,
-      client: world.host,
-      dial: (onReset) => {
-        const node = pick()
-        return new Connection(world.cluster, world.host, node, world.wires.get(node)!, onReset)
-      },
-      onSent: (call) => {
-        const key = findKey(call)
-        if (key?.startsWith("k/") === true) world.ledger.noteSent(key)
-      }
-    }, listener)
-})
-
-/** The node that never runs. */
-export const nobody = "off"
-
-const makeEndpoints = (world: ClientWorld): ReadonlyArray<Resolve<SimLink>> => {
-  const { cluster, host, topology, wires } = world
-  const ids = [...wires.keys()]
-  if (topology === "direct") {
-    return ids.map((id) => (done) =>
-      void host.after(world.random.between(0, 2), () => done([makeAddress(world, id, () => id)]))
-    )
-  }
-  if (topology === "name") {
-    const list = (era: number) =>
-      ids.map((id) => makeAddress(world, `${id}.${era}`, () => era === world.era ? id : nobody))
-    return [(done) => void host.after(5, () => done(list(world.era)))]
-  }
-  const members = ids.filter((id) => id.startsWith("n"))
-  let turn = 0
-  // Like nginx, it goes round, and passes over a node that refuses the connection.
-  const pick = (): string => {
-    const running = members.filter((id) => cluster.node(id).services !== null)
-    return running.length === 0 ? nobody : running[turn++ % running.length]!
-  }
-  return [(done) => done([makeAddress(world, "proxy", pick)])]
-}
-
-const makeClient = (world: ClientWorld, unnumbered: number): readonly [Service, () => void] => {
-  const { host } = world
-  const credentials = { generation: 0, reloadCredentials: () => false }
-  const chooser = makeChooser(makeEndpoints(world), makeTimers(host.context), credentials)
-  return [makeService(remoteOverChooser(chooser, unnumbered), host.clock, Effect.never), () => chooser.close()]
-}
 
 /** Makes one call, and notes it. `mustBeServed` gets the time of its start. */
 const callOnce = (world: ClientWorld, kv: Service, key: string, mustBeServed: (startedAt: number) => boolean) =>
@@ -139,7 +69,13 @@ export const startClients = (world: ClientWorld): void => {
         yield* Effect.andThen(call(`k/${name}/${i}`), Effect.sleep(random.exponential(pauseMs)))
       }
     }))
-  const [lasting] = makeClient(world, 0)
+  const events: LinkEvents = {
+    sent: (call) => {
+      const key = findKey(call)
+      if (key?.startsWith("k/") === true) ledger.noteSent(key)
+    }
+  }
+  const [lasting] = makeClient(world, 0, events)
   for (const name of ["a", "b", "c"]) repeat(name, 100, (key) => callOnce(world, lasting, key, () => true))
   repeat("burst", 700, (key) => writeBurst(world, lasting, `ordered/${key}`))
   start(Stream.runForEach(
@@ -148,11 +84,11 @@ export const startClients = (world: ClientWorld): void => {
   ))
   // A write without a number is bound to its node. It can avoid a fault only if it can see it first.
   const isSettled = (startedAt: number) => world.topology !== "proxy" && startedAt - world.changedAt > settleMs
-  const [unnumbered] = makeClient(world, Infinity)
+  const [unnumbered] = makeClient(world, Infinity, events)
   repeat("u", 200, (key) => callOnce(world, unnumbered, key, isSettled))
   repeat("once", 300, (key) =>
     Effect.suspend(() => {
-      const [kv, close] = makeClient(world, 1)
+      const [kv, close] = makeClient(world, 1, events)
       return Effect.map(callOnce(world, kv, key, isSettled), close)
     }))
 }

@@ -1,6 +1,6 @@
 /** A link to simulated nodes. Like frames, it has one connection; or like HTTP, one for each open request. */
 import { type DistKv, type ServiceError, type WatchMessage, type WatchOptions, type WatchRange } from "@distkv/core"
-import { backendFor } from "@distkv/core/internal"
+import { type Backend, backendFor } from "@distkv/core/internal"
 import { Cause, Effect, Exit, Fiber, Option, Queue, type Scope, Stream } from "effect"
 import type { Call } from "../../src/calls/Call.ts"
 import type { Attempt, Failure, Link, NodeListener, NodeRole, OpenWatch } from "../../src/calls/Link.ts"
@@ -19,16 +19,25 @@ export interface SimLinkParts {
   readonly client: Host
   /** Behind a proxy, each connection may lead to another node. */
   readonly dial: (onReset: () => void) => Connection
-  /** Called when a call leaves the client. */
-  readonly onSent: (call: Call) => void
+  readonly events: LinkEvents
+}
+
+/** What a link tells the checks. */
+export interface LinkEvents {
+  /** A call has left the client. */
+  sent(call: Call): void
+  /** A call has reached a node. The returned function gets that node's error, if there is one. */
+  arrived?(call: Call, role: NodeRole): (error: ServiceError | undefined) => void
+  /** A connection of frames has ended, or its node has reported another role. */
+  changed?(): void
 }
 
 const silenceMs = 5000
 const idleMs = 5000
 
-const backends = new WeakMap<Service, ReturnType<typeof backendFor>>()
+const backends = new WeakMap<Service, Backend>()
 
-const findBackend = (host: Host, kv: Service): ReturnType<typeof backendFor> => {
+const findBackend = (host: Host, kv: Service): Backend => {
   if (!backends.has(kv)) backends.set(kv, backendFor(kv, (effect) => host.fork(effect)))
   return backends.get(kv)!
 }
@@ -38,12 +47,29 @@ const readRole = (host: Host, kv: Service): readonly [NodeRole, string | undefin
   return [leader === null ? "leaderless" : leader === nodeId ? "leader" : "follower", clusterId ?? undefined]
 }
 
-const serve = (kv: Service, call: Call, attempt: Attempt): Effect.Effect<unknown, ServiceError> => {
+const serve = (backend: Backend, call: Call, attempt: Attempt): Effect.Effect<unknown, ServiceError> => {
+  const { kv } = backend
   const { idempotencyKey, timeoutMs: timeout } = attempt
-  if (call.name === "get") return kv.get(call.args[0], { ...call.options, timeout })
-  if (call.name === "set") return kv.set(...call.args, { ...call.options, timeout, idempotencyKey })
-  if (call.name === "txn") return kv.txn(call.args[0], { timeout, idempotencyKey })
-  return call.name === "openSession" ? kv.openSession({ timeout }) : Effect.die(`no simulated ${call.name}`)
+  switch (call.name) {
+    case "get":
+      return kv.get(call.args[0], { ...call.options, timeout })
+    case "list":
+      return kv.list({ ...call.options, timeout })
+    case "set":
+      return kv.set(...call.args, { ...call.options, timeout, idempotencyKey })
+    case "txn":
+      return kv.txn(call.args[0], { timeout, idempotencyKey })
+    case "openSession":
+      return kv.openSession({ timeout })
+    case "grantLease":
+      return kv.leases.grant(call.args[0], { timeout, idempotencyKey })
+    case "revokeLease":
+      return kv.leases.revoke(call.args[0], { timeout, idempotencyKey })
+    case "keepAlive":
+      return backend.keepAlive(call.args[0], { timeout })
+    default:
+      return Effect.die(`no simulated ${call.name}`)
+  }
 }
 
 /** A connection with the requests that wait on it. */
@@ -71,7 +97,7 @@ export class SimLink implements Link, Probed {
   }
 
   get keepsOrder(): boolean {
-    return !this.sendsSeparately
+    return !this.sendsSeparately && [...this.#lines].some(({ isGreeted }) => isGreeted)
   }
 
   probe(): void {
@@ -108,13 +134,15 @@ export class SimLink implements Link, Probed {
     this.#whenConnected(line, () => {
       if (!losers.has(lose)) return
       attempt.isSent = true
-      this.#parts.onSent(call)
-      connection.toServer((host, kv) =>
-        host.fork(serve(kv, call, attempt)).addObserver((exit) => {
+      this.#parts.events.sent(call)
+      connection.toServer((host, kv) => {
+        const ended = this.#parts.events.arrived?.(call, readRole(host, kv)[0])
+        host.fork(serve(findBackend(host, kv), call, attempt)).addObserver((exit) => {
           const role = readRole(host, kv)
+          ended?.(Option.getOrUndefined(Exit.findErrorOption(exit)))
           if (!host.isDead) connection.toClient(() => answer(exit, role))
         })
-      )
+      })
     })
   }
 
@@ -207,6 +235,7 @@ export class SimLink implements Link, Probed {
         if (role.join() === last) return line.connection.isOpen
         last = role.join()
         line.connection.toClient(() => {
+          if (line.isGreeted) this.#parts.events.changed?.()
           line.isGreeted = true
           this.#listener.reported(...role)
           for (const send of line.waiting.splice(0)) send()
@@ -236,6 +265,7 @@ export class SimLink implements Link, Probed {
 
   #end(line: Line): void {
     this.#lines.delete(line)
+    if (line.isGreeted && line.connection.isOpen) this.#parts.events.changed?.()
     line.connection.isOpen = false
     for (const lose of [...line.losers]) if (line.losers.delete(lose)) lose()
   }

@@ -6,47 +6,10 @@ import { DistKv } from "@distkv/core"
 import { calmNetwork, commonFaults, faultClasses, SimCluster } from "@distkv/simulator"
 import { Adversary, drawPlan } from "@distkv/simulator/internal"
 import { Stream } from "effect"
-import { type ClientWorld, nobody, startClients } from "./Clients.ts"
+import { type ClientWorld, startClients } from "./Clients.ts"
+import { nobody } from "./ClientSite.ts"
+import { faults, members, nearMs, pickNode } from "./Faults.ts"
 import { Ledger } from "./Ledger.ts"
-
-const nearMs = 1
-
-/** Each begins a fault at a node, and returns its end. */
-const faults: Record<string, (world: ClientWorld, id: string) => () => void> = {
-  killed: ({ cluster }, id) => {
-    cluster.crash(id)
-    return () => cluster.node(id).keepUp()
-  },
-  closed: ({ cluster }, id) => {
-    cluster.node(id).close()
-    return () => cluster.node(id).keepUp()
-  },
-  stopped: ({ cluster }, id) => {
-    cluster.pause(id)
-    return () => cluster.resume(id)
-  },
-  isolated: ({ cluster }, id) => {
-    cluster.isolate(id)
-    return () => cluster.heal()
-  },
-  cut: ({ wires }, id) => {
-    wires.get(id)!.isCut = true
-    return () => (wires.get(id)!.isCut = false)
-  },
-  gone: (world, id) => {
-    const ends = [faults["isolated"]!(world, id), faults["cut"]!(world, id)]
-    return () => ends.forEach((end) => end())
-  },
-  late: ({ random, wires }, id) => {
-    wires.get(id)!.delayMs = random.between(100, 4000)
-    return () => (wires.get(id)!.delayMs = nearMs)
-  }
-}
-
-const members = ["n1", "n2", "n3"]
-
-const pickNode = ({ cluster, random }: ClientWorld): string =>
-  (random.chance(0.6) ? cluster.leader() : null) ?? random.pick(members)
 
 const note = (world: ClientWorld, id: string, text: string): void => {
   world.changedAt = world.cluster.now

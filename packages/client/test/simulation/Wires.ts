@@ -10,6 +10,22 @@ export interface Wire {
   /** Packets are dropped, and sent again once the wire is whole. */
   isCut: boolean
   delayMs: number
+  /** The further delay of what the node sends. */
+  replyDelayMs?: number
+  /** The least time between two packets, as on a link that is too slow for them. */
+  spacingMs?: number
+}
+
+/** A running node. */
+export interface Server {
+  readonly host: Host
+  readonly kv: DistKv["Service"]
+}
+
+/** Null if the node does not run. */
+export const findServer = (cluster: SimCluster, id: string): Server | null => {
+  const { host, services } = cluster.node(id)
+  return host === null || services === null ? null : { host, kv: Context.get(services, DistKv) }
 }
 
 const retransmitMs = 200
@@ -25,15 +41,18 @@ class Pipe {
     this.#wire = wire
   }
 
-  send(deliver: () => void): void {
-    if (this.#queue.push({ at: this.#cluster.now + this.#wire.delayMs, deliver }) === 1) this.#wait(this.#wire.delayMs)
+  send(deliver: () => void, extraMs = 0): void {
+    const delayMs = this.#wire.delayMs + extraMs
+    if (this.#queue.push({ at: this.#cluster.now + delayMs, deliver }) === 1) this.#wait(delayMs)
   }
 
   #wait(ms: number): void {
     this.#cluster.world.after(ms, () => {
       if (this.#wire.isCut) return this.#wait(retransmitMs)
       const { deliver } = this.#queue.shift()!
-      if (this.#queue.length > 0) this.#wait(Math.max(0, this.#queue[0]!.at - this.#cluster.now))
+      if (this.#queue.length > 0) {
+        this.#wait(Math.max(this.#wire.spacingMs ?? 0, this.#queue[0]!.at - this.#cluster.now))
+      }
       deliver()
     })
   }
@@ -42,16 +61,17 @@ class Pipe {
 /** A connection to one run of a node. */
 export class Connection {
   /** Null if nothing listens. */
-  readonly server: { readonly host: Host; readonly kv: DistKv["Service"] } | null
+  readonly server: Server | null
   isOpen = true
   readonly #client: Host
+  readonly #wire: Wire
   readonly #up: Pipe
   readonly #down: Pipe
 
   /** `onReset` is called if the node refuses the connection, or ends. */
-  constructor(cluster: SimCluster, client: Host, id: string, wire: Wire, onReset: () => void) {
-    const { host, services } = cluster.node(id)
-    this.server = host === null || services === null ? null : { host, kv: Context.get(services, DistKv) }
+  constructor(cluster: SimCluster, client: Host, server: Server | null, wire: Wire, onReset: () => void) {
+    this.server = server
+    this.#wire = wire
     this.#client = client
     this.#up = new Pipe(cluster, wire)
     this.#down = new Pipe(cluster, wire)
@@ -70,6 +90,6 @@ export class Connection {
   }
 
   toClient(action: () => void): void {
-    this.#down.send(() => this.#client.arrive(() => this.isOpen && action()))
+    this.#down.send(() => this.#client.arrive(() => this.isOpen && action()), this.#wire.replyDelayMs)
   }
 }

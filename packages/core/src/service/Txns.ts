@@ -137,6 +137,8 @@ class TxnCall {
   private readonly place: Place | null
   /** On the node's clock. */
   private readonly deadline: number
+  /** This node's revision at the start of the call. A txn at or below it was executed by an earlier call. */
+  private readonly startRevision: Revision
 
   constructor(node: RaftNode, calls: Calls, command: Command, place: Place | null, timeout: number) {
     this.node = node
@@ -144,6 +146,7 @@ class TxnCall {
     this.command = command
     this.place = place
     this.deadline = node.state.parts.clock() + timeout
+    this.startRevision = node.state.machine.revision
   }
 
   private get left(): number {
@@ -286,13 +289,16 @@ class TxnCall {
     )
   }
 
-  /** The txn was executed, but its responses cannot be read. */
+  /**
+   * The txn was executed, but its responses cannot be read. Only a repeat gets `SessionExpired`, which says that this
+   * attempt changed nothing.
+   */
   private lost(revision: Revision, error: ReadError | Refused): OutcomeUnknown | SessionExpired {
     const reason = error._tag === "InvalidRequest" ? "they are too large" : error.message
     const message = `the txn was executed at revision ${revision}, but its responses are lost: ${reason}`
     if (this.place === null) return new OutcomeUnknown({ message })
     const place = { session: `${this.place.session}`, sequence: `${this.place.sequence}` }
-    return error._tag === "Compacted"
+    return error._tag === "Compacted" && revision <= this.startRevision
       ? new SessionExpired({ message, ...place })
       : new OutcomeUnknown({ message, ...place })
   }

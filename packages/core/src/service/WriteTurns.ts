@@ -1,12 +1,13 @@
 /**
  * Most writes are proposed at once. Some first wait for the upgrade of a member, or measure their reads of the past.
- * Later writes to the same keys then wait behind them.
+ * Later writes to the same keys then wait behind them. So does a revocation, which may release their lock.
  */
 import { Duration, Effect } from "effect"
 import { DeadlineExceeded } from "../DistKvError.ts"
-import { findFootprint } from "../domain/calls/Footprint.ts"
+import { findFootprint, type Footprint } from "../domain/calls/Footprint.ts"
 import { WriteOrder } from "../domain/calls/WriteOrder.ts"
 import type { Command } from "../domain/Command.ts"
+import { keysWith } from "../domain/KeyInterval.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 
 /** Proposes the write before it returns, with the rest of its timeout. */
@@ -16,6 +17,9 @@ const late = (): DeadlineExceeded =>
   new DeadlineExceeded({
     message: "the deadline passed while an earlier write to the same keys was waiting; nothing was written"
   })
+
+const findKeys = (command: Command): Footprint =>
+  findFootprint(command) ?? { changed: [], read: [], ranges: command._tag === "EndLease" ? [keysWith("")] : [] }
 
 export class WriteTurns {
   readonly #node: RaftNode
@@ -41,7 +45,7 @@ export class WriteTurns {
       const { clock, state: { parts } } = this.#node
       const deadline = parts.clock() + timeoutMs
       const left = (): number => Math.max(1, deadline - parts.clock())
-      const turn = this.#order.enter({}, findFootprint(command) ?? { changed: [], read: [], ranges: [] })
+      const turn = this.#order.enter({}, findKeys(command))
       const come = Effect.callback<void>((resume) => {
         turn.write.wake = () => resume(Effect.void)
         if (turn.before === null) turn.write.wake()

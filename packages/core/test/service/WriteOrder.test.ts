@@ -4,6 +4,7 @@ import { followersOf, leaderOf, set } from "@distkv/simulator/internal/calls"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
+import { Op } from "../../src/Txn.ts"
 
 const isInOrder = (cluster: SimCluster, id: string, writes: ReadonlyArray<ReturnType<typeof set>>): boolean => {
   const revisions = cluster.call(id, Effect.all(writes, { concurrency: "unbounded" })).map(({ revision }) => revision)
@@ -37,4 +38,16 @@ it("a write stays behind one with a ttl, for which a new leader must first learn
   cluster.node(id).start()
   cluster.until("the start", () => cluster.node(id).services !== null)
   assert.isTrue(isInOrder(cluster, id, [set("k", "1", { ttl: "1h" }), set("k", "2")]))
+})
+
+// fails-with: revocation-overtakes-a-measured-txn
+it("a revocation stays behind a txn whose reads of the past are still being measured", () => {
+  const cluster = SimCluster.make({ nodes: 3, seed: 1 })
+  const leader = leaderOf(cluster)
+  const kv = cluster.call(leader, Effect.service(DistKv))
+  const { id } = cluster.call(leader, kv.leases.grant({ ttl: "1m" }))
+  const { revision } = cluster.call(leader, kv.set("holder", "me", { lease: id }))
+  const write = kv.txn({ then: [Op.set("document", "v"), Op.get("holder", { atRevision: revision })] })
+  const [written, revoked] = cluster.call(leader, Effect.all([write, kv.leases.revoke(id)], { concurrency: 2 }))
+  assert.isBelow(written.revision, revoked.revision)
 })

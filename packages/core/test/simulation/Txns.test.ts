@@ -120,6 +120,22 @@ describe("a txn", () => {
     assert.strictEqual(cluster.call(leader, reading(15)).revision, revision + 1)
   })
 
+  // fails-with: executed-txn-says-session-expired
+  it("says that its outcome is unknown if a compaction takes its responses, and only a repeat finds it expired", () => {
+    const cluster = SimCluster.make({ nodes: 1 })
+    const kv = cluster.call(leaderOf(cluster), Effect.service(DistKv))
+    const { session } = cluster.call("n1", kv.openSession())
+    const { revision } = cluster.call("n1", kv.set("price", "1"))
+    const then = [Op.set("order", ""), Op.get("price", { atRevision: revision })]
+    const txn = Effect.flip(kv.txn({ then }, { idempotencyKey: { session, sequence: 1 } }))
+    // The txn and the compaction wait behind this write, and so are committed together.
+    cluster.node("n1").disk.logDevice.faults.minDelayMs = 50
+    const calls = [kv.compact(1), Effect.delay(txn, 5), Effect.delay(kv.compact(revision + 1), 20)] as const
+    const [, first] = cluster.call("n1", Effect.all(calls, { concurrency: "unbounded" }))
+    assert.deepStrictEqual([first._tag, cluster.call("n1", txn)._tag], ["OutcomeUnknown", "SessionExpired"])
+    assert.strictEqual(cluster.call("n1", kv.get("order")).version, 1)
+  })
+
   it("says that its outcome is unknown if the leader is cut off, and happens once at most", () => {
     const cluster = SimCluster.make({ nodes: 3 })
     const leader = leaderOf(cluster)

@@ -1,7 +1,10 @@
 /**
  * Decides which small writes may pass those that wait for memory, so that an import does not delay locks and sessions.
  *
- * Invariant: a write passes none with which it shares a key or a lease.
+ * Invariants:
+ *
+ * - A write passes none with which it shares a key or a lease.
+ * - A revocation passes none at all. It may release a lock, and nothing tells which writes that lock protects.
  */
 import { findFootprint } from "../../domain/calls/Footprint.ts"
 import type { Command } from "../../domain/Command.ts"
@@ -32,6 +35,7 @@ interface Touched extends Bounds {
   readonly keys: ReadonlyArray<string>
   /** The estimated memory of a small write; null for any other. */
   readonly smallMemory: number | null
+  readonly isRevocation?: true
 }
 
 const listLeases = (command: Command): ReadonlySet<LeaseId> => {
@@ -47,10 +51,10 @@ const listLeases = (command: Command): ReadonlySet<LeaseId> => {
 const findTouched = ({ record }: PendingWrite, ends: KeyExpiry): Touched => {
   const command = decodeCommand(record)
   const [leases, memory] = [listLeases(command), estimateRecordMemory(record)]
-  // The keys of a lease count, so that a lock's release stays behind a write that its key guards.
+  // The keys of a lease count, so that later writes to them stay behind its revocation.
   if (command._tag === "EndLease" && ends.countOf(command.lease) <= smallKeys) {
     const keys = ends.keysOf(command.lease)
-    return { keys, leases, ranges: [], smallMemory: memory + keys.length * deletionBytes }
+    return { keys, leases, ranges: [], smallMemory: memory + keys.length * deletionBytes, isRevocation: true }
   }
   const footprint = findFootprint(command)
   if (footprint === undefined) {
@@ -93,9 +97,10 @@ export class Overtaking {
     return true
   }
 
-  private mayShare(earlier: PendingWrite, { keys, leases }: Touched, ends: KeyExpiry): boolean {
+  private mayShare(earlier: PendingWrite, { isRevocation, keys, leases }: Touched, ends: KeyExpiry): boolean {
     this.reserveBytes -= comparisonBytes
     if (earlier.phase !== "Parked") return false
+    if (isRevocation) return true
     let bounds = this.bounds.get(earlier)
     if (bounds === undefined) this.bounds.set(earlier, bounds = toBounds(findTouched(earlier, ends)))
     for (const lease of leases) if (bounds.leases.has(lease)) return true

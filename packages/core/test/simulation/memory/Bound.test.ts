@@ -3,7 +3,7 @@ import { DistKv, Guard, Op } from "@distkv/core"
 import type { SimCluster } from "@distkv/simulator"
 import { followersOf, get, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, it } from "@effect/vitest"
-import { Array as Arr, Effect, type Fiber } from "effect"
+import { Array as Arr, Effect, type Fiber, Scope } from "effect"
 import { batchKeys, nameKey, setBatch, setExpiringBatch, startStore } from "./LargeStore.ts"
 
 /** About 200 new keys. */
@@ -54,13 +54,13 @@ it("a small write passes the import, on the leader and through a follower", () =
   assert.isFalse(isDone(calls.at(-1)!))
 })
 
-it("so do locks and leases, also behind a waiting compaction", () => {
+it("so do new locks and leases, also behind a waiting compaction", () => {
   const { calls, cluster, leader } = beginImport()
   const began = cluster.now
   cluster.fork(leader, Effect.flatMap(DistKv, (kv) => kv.compact(1)))
-  const lock = Effect.scoped(Effect.flatMap(DistKv, (kv) => kv.lock("orders")))
+  const lock = Effect.flatMap(DistKv, (kv) => Scope.provide(kv.lock("orders"), Scope.makeUnsafe()))
   const grant = Effect.flatMap(DistKv, (kv) => kv.leases.grant({ ttl: "1m" }))
-  cluster.call(leader, Effect.all([lock, lock, grant, set("session", "v")]))
+  cluster.call(leader, Effect.all([lock, grant, set("session", "v")]))
   assert.isBelow(cluster.now - began, 100)
   assert.isFalse(isDone(calls.at(-1)!))
 })
@@ -76,6 +76,32 @@ it.each(["names the lease", "is guarded by its key"])("a revocation stays behind
     : kv.txn({ if: [Guard.modRevision("owner", "=", revision)], then: [Op.set("cart", large)] })
   const both = Effect.all([write, Effect.delay(kv.leases.revoke(id), 10)], { concurrency: 2 })
   assert.isTrue(cluster.call(leader, both)[0].succeeded)
+})
+
+// fails-with: revocation-overtakes-a-waiting-write
+it("the release of a lock stays behind a waiting write of its holder that has nothing in common with it", () => {
+  const { cluster, leader } = beginImport()
+  const kv = cluster.call(leader, Effect.service(DistKv))
+  const abortedWrite = Effect.timeoutOption(kv.set("document", "v".repeat(5000)), 10)
+  cluster.call(leader, kv.withLock("document")(abortedWrite))
+  assert.strictEqual(cluster.call(leader, kv.withLock("document")(get("document"))), "v".repeat(5000))
+})
+
+it("a small write stays behind the waiting revocation of its lease", () => {
+  const { cluster, leader } = beginImport()
+  const kv = cluster.call(leader, Effect.service(DistKv))
+  const { id } = cluster.call(leader, kv.leases.grant({ ttl: "1m" }))
+  cluster.fork(leader, kv.leases.revoke(id))
+  assert.strictEqual(tagOf(cluster.exit(leader, kv.set("cart", "v", { lease: id }))), "LeaseNotFound")
+})
+
+// fails-with: release-waits-for-a-checkpoint
+it("a release waits for no checkpoint if no write does", () => {
+  const cluster = slowCheckpoints(startStore(1, () => bound), 2000)
+  for (let batch = 0; batch < 8; batch++) cluster.call("n1", setBatch(batch))
+  const began = cluster.now
+  cluster.call("n1", Effect.flatMap(DistKv, (kv) => kv.withLock("orders")(Effect.void)))
+  assert.isBelow(cluster.now - began, 100)
 })
 
 it("a burst of small txns and range deletes enters the log at once", () => {

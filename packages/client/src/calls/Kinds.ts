@@ -8,6 +8,13 @@ const isRead = (op: Op): boolean => "get" in op || "list" in op
 export const onlyReads = (txn: Txn): boolean =>
   findClaim(txn) === undefined && (txn.then?.every(isRead) ?? true) && (txn.else?.every(isRead) ?? true)
 
+const hasRevision = (op: Op): boolean => ("get" in op ? op.get : "list" in op ? op.list : {}).atRevision !== undefined
+
+/** True for a txn with a read of an earlier revision. */
+export const readsPast = (call: Call): boolean =>
+  call.name === "txn" &&
+  (call.args[0].then?.some(hasRevision) === true || call.args[0].else?.some(hasRevision) === true)
+
 /** The caller's own idempotency key. */
 export const readKey = (call: Call): IdempotencyKey | undefined =>
   call.options !== undefined && "idempotencyKey" in call.options ? call.options.idempotencyKey : undefined

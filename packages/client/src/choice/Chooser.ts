@@ -11,6 +11,7 @@
  * - If a node can serve a call that may be repeated, the call is served once its turn has come.
  * - A `write` is sent to a second node only if the first certainly did not execute it.
  * - A write is sent only after earlier writes to its keys have ended, or behind them on a link that keeps the order.
+ * - A write gets a new number only if it certainly was not executed.
  * - A write that the former cluster may have executed is not sent to the one that the client has moved to.
  * - No call ends with the answer of a node that has named another cluster than the chosen one.
  * - A failure says "not applied" only if no attempt can have taken effect, and "unknown" only if one was sent.
@@ -23,8 +24,8 @@ import type { Credentials, Job, Probed, Resolve, Timers } from "./Job.ts"
 import { type KnownNode, leastPatienceMs } from "./KnownNode.ts"
 import { Nodes, unfit } from "./Nodes.ts"
 import { type AttemptEvents, NodeAttempt, Pending } from "./Pending.ts"
+import { couldOvertake, maySendAgain, noteFollower } from "./Resending.ts"
 import {
-  couldOvertake,
   findNext,
   hasGrace,
   isHopeful,
@@ -95,7 +96,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     })
     this.#nodes = new Nodes(endpoints, timers, {
       changed: () => this.#wake(),
-      names: (clusterId, serves) => cluster.note(clusterId, serves, this.#nodes.all, timers.now())
+      names: (clusterId, serves) => cluster.note(clusterId, serves, this.#nodes, timers.now())
     })
   }
 
@@ -178,6 +179,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
       return this.#ignoreAnswer(attempt)
     }
     attempt.end()
+    attempt.failure = failure
     if (failure._tag === "Unreachable") {
       if (attempt.isSent) call.noteLoss(failure.message)
       node.markDown(failure)
@@ -200,11 +202,8 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     // The next node forwards to the same leader, so an immediate retry would only add to the overload.
     if (failure._tag === "Overloaded") call.pausedUntil = now + failure.retryAfterMs
     else if (failure._tag !== "Unreachable" && verdict !== "final") node.avoid(now)
-    // The node may have accepted the later write, which another attempt would undo.
-    const isOvertaken = call.isFollowed && verdict === "refused" && failure._tag !== "Forbidden" &&
-      call.attempts.length === 0
-    if (isOvertaken || (call.kind === "write" && call.doubt !== null)) this.#finish(call, failure, undefined)
-    else this.#advance(call, now)
+    if (call.followed?.isOver === false || maySendAgain(call, this.#nodes.all)) this.#advance(call, now)
+    else this.#finish(call, failure, undefined)
   }
 
   /** A node may name its cluster only together with its answer. Another cluster's answer counts as lost. */
@@ -222,8 +221,11 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   #renumber(call: Pending<L>, failure: Failure): void {
     this.#sessions.discard(call)
     for (const attempt of call.attempts.splice(0)) attempt.giveUp()
-    if (call.doubt !== null || ++call.renumberings > maxRenumberings) return this.#finish(call, failure, undefined)
-    this.#sessions.number(call)
+    // Up to 0.8.0, a node also says that of a txn which it has just executed, if the past that it reads is gone.
+    if (call.job.readsPast === true && failure._tag === "SessionExpired") call.noteLoss(failure.message)
+    const mayBeginAnew = call.doubt === null && maySendAgain(call, this.#nodes.all)
+    if (mayBeginAnew && ++call.renumberings <= maxRenumberings) this.#sessions.number(call)
+    else this.#finish(call, failure, undefined)
   }
 
   /** The new cluster cannot tell whether the former one has executed the write, and may know its session's id too. */
@@ -265,7 +267,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     for (const { node, startedAt } of call.attempts) {
       if (now - startedAt >= node.patienceMs) node.probe(now, node.patienceMs)
     }
-    if (call.kind === "write" && call.attempts[0]!.isSent) return false
+    if (call.kind === "write" && !maySendAgain(call, this.#nodes.all)) return false
     if (isHopeful(call, this.#nodes, now)) return false
     for (const attempt of call.attempts) if (suspectsConnection(attempt, this.#nodes)) attempt.node.noteOverdue(now)
     return true
@@ -292,9 +294,11 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
 
   #send(call: Pending<L>, node: KnownNode<L>, now: number): void {
     if (call.hasFormerKey) return this.#beginAfterMove(call, now)
-    if (couldOvertake(call, node)) return void (call.hasQueued = true)
+    const { all } = this.#nodes
+    if (!maySendAgain(call, all)) return this.#holdBack(call, node, now)
+    if (couldOvertake(call, node, all)) return void (call.hasQueued = true)
     if (!this.#shedding.trials.admit(call, node)) return
-    if (call.turn?.before != null) { for (const { write } of call.turn.before) write.isFollowed = true }
+    noteFollower(call, node)
     // An unsent write moves. Among many attempts, the first stays, since its answer may just take long.
     if (call.kind === "write" && call.attempts.length > 0) call.attempts.pop()!.giveUp()
     else if (call.attempts.length === maxOpenAttempts) call.attempts.splice(1, 1)[0]!.giveUp()
@@ -305,6 +309,13 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     call.dueAt = now + Math.min(leastPatienceMs, attempt.timeoutMs / 4)
     node.attempts++
     call.job.send(node.link, attempt, node)
+  }
+
+  /** A later write has followed this one, so it waits for its open attempt, or ends with the failure of that. */
+  #holdBack(call: Pending<L>, other: KnownNode<L>, now: number): void {
+    const { followed } = call
+    if (followed?.isOver === false) followed.node.giveUpIfSilent(other, now)
+    else this.#finish(call, followed?.failure ?? call.failure, undefined, true)
   }
 
   #expire(call: Pending<L>, now: number): void {

@@ -20,6 +20,8 @@ export interface Job<L> {
   readonly asksAll: boolean
   /** The keys of a write. */
   readonly footprint?: Footprint | undefined
+  /** True for a txn that writes, and also reads an earlier revision. */
+  readonly readsPast?: boolean | undefined
   /** Without it, the call is never shed. */
   readonly group?: LoadGroup | undefined
   send(link: L, attempt: Attempt, node: StreamCounts): void
@@ -52,6 +54,8 @@ export interface Probed {
 /** One address of an endpoint. */
 export interface Address<L> {
   readonly id: string
+  /** A name that has addresses of both IP versions lists each node twice. */
+  readonly isIpv6?: boolean
   link(listener: NodeListener): L
 }
 

@@ -11,6 +11,8 @@ const firstAvoidMs = 2000
 const mostAvoidMs = 30_000
 /** A busy leader may serve nothing for this long, as while its writes wait for a checkpoint. */
 const mostPauseMs = 5000
+/** A connection that is silent for this long counts as lost. An election takes less, and a default deadline more. */
+const lostAfterMs = 2000
 /** A report is recent enough for a write that cannot be repeated. */
 const recentMs = 500
 /** Another node needs longer than this to take over an address and to found a cluster there. */
@@ -36,6 +38,9 @@ export class KnownNode<L extends Probed> implements StreamCounts {
   link: L
   /** Null until the node reports, and after the connection is lost. */
   role: NodeRole | null = null
+  /** When the node first reported its present role, and when it last replaced one role with another. */
+  roleSince = -Infinity
+  roleChangedAt = -Infinity
   /** The cluster that the node has last named. */
   clusterId: string | undefined = undefined
   /** True if that is not the cluster that the client uses. The node then counts as down. */
@@ -200,6 +205,16 @@ export class KnownNode<L extends Probed> implements StreamCounts {
     this.markDown(new Unreachable({ message: `${link.url} belongs to cluster ${clusterId} instead of ${chosen}` }))
   }
 
+  /**
+   * Closes a silent connection whose writes must not be copied, if another node could serve them. They are then sent
+   * again in their order. The link's own limit for silence would come after their deadline.
+   */
+  giveUpIfSilent(other: KnownNode<L>, now: number): void {
+    if (this.measureSilence(now) < lostAfterMs || this.pinned > 0) return
+    if (other.role === null || !other.canServe(true, now)) return
+    this.reset(new Unreachable({ message: `${this.link.url} does not respond` }))
+  }
+
   /** Replaces a link that hangs. Its streams fail, and continue at another node. */
   reset(failure: Failure): void {
     this.close()
@@ -266,6 +281,8 @@ export class KnownNode<L extends Probed> implements StreamCounts {
     }
     if (!this.isForeign) {
       this.failures = 0
+      if (role !== this.role) this.roleSince = now
+      if (role !== this.role && this.role !== null) this.roleChangedAt = now
       this.role = role
     }
     this.#events.changed()

@@ -39,6 +39,14 @@ export interface Demand {
 const servesAll = (node: KnownNode<Probed>, now: number): boolean =>
   node.canServe(true, now) && !node.hasOverdueRequest(now)
 
+/** One address for each node behind a name: those of the IP version over which more have answered. */
+const listOnce = <L extends Probed>(nodes: ReadonlyArray<KnownNode<L>>): ReadonlyArray<KnownNode<L>> => {
+  const listed = nodes.filter(({ isUnlisted }) => !isUnlisted)
+  const [v4, v6] = [false, true].map((wanted) => listed.filter(({ address }) => (address.isIpv6 === true) === wanted))
+  const countAnswers = (some: typeof listed): number => some.filter(({ clusterId }) => clusterId !== undefined).length
+  return v4!.length === 0 || countAnswers(v6!) > countAnswers(v4!) ? v6! : v4!
+}
+
 export class Nodes<L extends Probed> {
   /** In the order of the endpoints, and then the spares. */
   all: ReadonlyArray<KnownNode<L>> = []
@@ -70,6 +78,12 @@ export class Nodes<L extends Probed> {
   /** True if there is only one address, and each connection of this link may lead to another node behind it. */
   mayHideOthers(node: KnownNode<L>): boolean {
     return node.link.sendsSeparately && this.all.length === this.#spares.length + 1
+  }
+
+  /** True if more than half of the endpoints' addresses have last named this cluster. */
+  areMostlyOf(clusterId: string): boolean {
+    const counted = this.#sources.flatMap(({ nodes }) => listOnce(nodes))
+    return !this.isIncomplete && 2 * counted.filter((node) => node.clusterId === clusterId).length > counted.length
   }
 
   /** Looks up all endpoints for the first time. */

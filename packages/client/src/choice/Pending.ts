@@ -17,12 +17,20 @@ export interface AttemptEvents<L extends Probed> {
   failed(attempt: NodeAttempt<L>, failure: Failure): void
 }
 
+/** A session of this client, as its writes see it. */
+export interface NumberSource {
+  /** The highest number whose write was followed by a write to the same keys that has no number of this session. */
+  followedFromOutside: number
+  settle(sequence: number): void
+}
+
 export class NodeAttempt<L extends Probed> implements Attempt {
   readonly call: Pending<L>
   readonly node: KnownNode<L>
   readonly startedAt: number
   readonly timeoutMs: number
   readonly idempotencyKey: IdempotencyKey | undefined
+  readonly session: NumberSource | null
   readonly traceparent: undefined = undefined
   /** True if later writes on the same link cannot overtake it. */
   readonly keepsOrder: boolean
@@ -31,6 +39,8 @@ export class NodeAttempt<L extends Probed> implements Attempt {
   isSent = false
   abandon: (() => void) | null = null
   isOver = false
+  /** The node's error, or the loss of the connection. */
+  failure: Failure | null = null
   readonly #events: AttemptEvents<L>
 
   constructor(call: Pending<L>, node: KnownNode<L>, now: number, events: AttemptEvents<L>) {
@@ -40,6 +50,7 @@ export class NodeAttempt<L extends Probed> implements Attempt {
     this.keepsOrder = node.link.keepsOrder
     this.timeoutMs = Math.max(1, Math.floor(call.deadline - now))
     this.idempotencyKey = call.key
+    this.session = call.session
     this.#events = events
   }
 
@@ -80,7 +91,7 @@ export class Pending<L extends Probed> {
   kind: Kind
   key: IdempotencyKey | undefined
   /** The session that has given the key; null for the caller's own key. */
-  session: { settle(sequence: number): void } | null = null
+  session: NumberSource | null = null
   /** True if the client has moved to another cluster since the write got its key. */
   hasFormerKey = false
   /** The queue in which the call counts, and its number there. */
@@ -99,8 +110,8 @@ export class Pending<L extends Probed> {
   turn: Turn<Pending<L>> | null = null
   /** True once it has had to wait for one of them, or for room in a session. */
   hasQueued = false
-  /** True once a later write to its keys was sent behind it. */
-  isFollowed = false
+  /** Its last attempt behind which a later write to its keys was sent. */
+  followed: NodeAttempt<L> | null = null
   /** The generation of the credentials at its start, or when it began anew with others. */
   generation = 0
   isOver = false

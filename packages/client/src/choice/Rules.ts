@@ -115,15 +115,6 @@ export const isWorthSending = <L extends Probed>(
   return node.failure === null && now - latest.startedAt >= measureShare(latest, nodes, now)
 }
 
-/** True if a write could overtake an earlier one to its keys: it may follow that only on a link that keeps order. */
-export const couldOvertake = <L extends Probed>({ turn }: Pending<L>, node: KnownNode<L>): boolean => {
-  if (turn?.before == null) return false
-  for (const { write } of turn.before) {
-    if (!write.attempts.some((attempt) => attempt.node === node && attempt.keepsOrder)) return true
-  }
-  return false
-}
-
 /** A write that cannot be repeated is bound to its node. So it waits for a good one, if there is a choice. */
 const isSafeForWrite = <L extends Probed>(
   call: Pending<L>,

@@ -8,7 +8,7 @@
 import { DeadlineExceeded } from "@distkv/core/internal/contract"
 import type { Attempt, Failure } from "../calls/Link.ts"
 import type { Job, Probed } from "./Job.ts"
-import type { Pending } from "./Pending.ts"
+import type { NumberSource, Pending } from "./Pending.ts"
 import { isTransient } from "./Verdicts.ts"
 
 const windowSize = 1024
@@ -29,8 +29,9 @@ export interface SessionHost<L extends Probed> {
   fail(call: Pending<L>, failure: Failure): void
 }
 
-class Session {
+class Session implements NumberSource {
   readonly id: string
+  followedFromOutside = 0
   readonly #onRoom: () => void
   readonly #isOpen = new Uint8Array(windowSize)
   #lowest = 1

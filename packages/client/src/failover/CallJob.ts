@@ -11,6 +11,7 @@ export interface Demands {
   readonly needsLeader: boolean
   readonly timeoutMs: number
   readonly footprint?: Footprint | undefined
+  readonly readsPast?: boolean | undefined
   readonly group?: LoadGroup | undefined
 }
 
@@ -19,6 +20,7 @@ export class CallJob<L> implements Job<L> {
   readonly needsLeader: boolean
   readonly timeoutMs: number
   readonly footprint: Footprint | undefined
+  readonly readsPast: boolean | undefined
   readonly group: LoadGroup | undefined
   readonly asksAll: boolean = false
   readonly send: Job<L>["send"]
@@ -30,6 +32,7 @@ export class CallJob<L> implements Job<L> {
     this.needsLeader = demands.needsLeader
     this.timeoutMs = demands.timeoutMs
     this.footprint = demands.footprint
+    this.readsPast = demands.readsPast
     this.group = demands.group
     this.send = send
     this.done = done

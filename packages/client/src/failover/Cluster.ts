@@ -2,13 +2,13 @@
 import { type IdempotencyKey, InvalidRequest, monotonicMs, monotonicNow } from "@distkv/core/internal/contract"
 import { Clock, Context, Effect, identity, Stream } from "effect"
 import type { Call } from "../calls/Call.ts"
-import { findKind, findLoadGroup, needsLeader, readKey } from "../calls/Kinds.ts"
+import { findKind, findLoadGroup, needsLeader, readKey, readsPast } from "../calls/Kinds.ts"
 import type { Attempt, Failure, Link } from "../calls/Link.ts"
 import { Chooser } from "../choice/Chooser.ts"
 import type { ClusterEvents } from "../choice/ChosenCluster.ts"
 import type { Credentials, Kind, Probed, Resolve, Timers } from "../choice/Job.ts"
 import type { Remote } from "../service/Remote.ts"
-import { CallJob } from "./CallJob.ts"
+import { CallJob, type Demands } from "./CallJob.ts"
 import { Outage } from "./Outage.ts"
 import { openStream, runRequest } from "./Requests.ts"
 import { readResumed } from "./ResumedRange.ts"
@@ -39,6 +39,15 @@ export const makeChooser = <L extends Link & Probed>(
 ): Chooser<L> =>
   new Chooser(endpoints, timers, credentials, (link, attempt) => link.send(openSession, attempt), clusterEvents)
 
+const listDemands = (call: Call, kind: Kind, timeoutMs: number): Demands => ({
+  kind,
+  needsLeader: needsLeader(call),
+  timeoutMs,
+  footprint: call.footprint,
+  readsPast: readsPast(call),
+  group: findLoadGroup(call)
+})
+
 const runCall = <L extends Link & Probed, A, E>(
   chooser: Chooser<L>,
   call: Call,
@@ -50,7 +59,7 @@ const runCall = <L extends Link & Probed, A, E>(
   runRequest<L, A, E>(
     chooser,
     { name: call.name, send: (link, attempt) => link.send(call, attempt) },
-    { kind, needsLeader: needsLeader(call), timeoutMs, footprint: call.footprint, group: findLoadGroup(call) },
+    listDemands(call, kind, timeoutMs),
     key,
     toError
   )
@@ -102,10 +111,7 @@ export const remoteOverChooser = <L extends Link & Probed>(
       const kind = found === "numberable" ? "write" : found
       const key = found !== "numberable" ? readKey(call) : writes++ < unnumbered ? undefined : "numbered"
       const send = (link: L, attempt: Attempt) => link.send(call, attempt)
-      const { footprint } = call
-      const group = findLoadGroup(call)
-      const job = new CallJob({ kind, needsLeader: needsLeader(call), timeoutMs, footprint, group }, send, done)
-      const pending = chooser.start(job, key)
+      const pending = chooser.start(new CallJob(listDemands(call, kind, timeoutMs), send, done), key)
       return () => chooser.cancel(pending)
     },
     watch: (range, options) => watchResumed(chooser, outage, range, options),

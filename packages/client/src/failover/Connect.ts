@@ -11,7 +11,13 @@ import { NodeLink, type Protocols } from "./NodeLink.ts"
 
 const toResolve = (endpoint: Endpoint, protocols: Protocols): Resolve<NodeLink> => (done) =>
   void endpoint.resolve().then((found) =>
-    done(found.map((one) => ({ id: one.id, link: (listener) => new NodeLink(one, listener, protocols) })))
+    done(
+      found.map((one) => ({
+        id: one.id,
+        isIpv6: one.route.address?.includes(":") === true,
+        link: (listener) => new NodeLink(one, listener, protocols)
+      }))
+    )
   )
 
 /** The first `httpCalls` calls use HTTP, which is cheaper for so few. */

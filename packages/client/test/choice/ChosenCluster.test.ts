@@ -27,6 +27,15 @@ const begin = (leader: "a" | "b") => {
   return { scene, a: scene.link("a"), b: scene.link("b"), c: scene.link("c") }
 }
 
+/** The same, with two more endpoints of the cluster c2. Once `a` belongs to it too, they are a majority. */
+const beginBesideStrays = () => {
+  const scene = new Scene({ a: "follower", b: "leader", c: "follower", d: "follower", e: "follower" })
+  for (let i = 0; i < 3; i++) scene.start("read")
+  for (const link of scene.links) report(link, link.role!, link.url > "c" ? "c2" : "c1")
+  for (const attempt of scene.link("a").attempts.splice(0)) attempt.succeed(null)
+  return { scene, a: scene.link("a"), b: scene.link("b"), c: scene.link("c") }
+}
+
 // fails-with: client-uses-any-cluster
 it("stays with its cluster and its session, although the first endpoint leads another cluster", () => {
   const { a, b, scene } = begin("b")
@@ -41,7 +50,7 @@ it("stays with its cluster and its session, although the first endpoint leads an
 
 // fails-with: client-leaves-in-an-election, client-adds-up-outages
 it("waits for each election of its cluster", () => {
-  const { a, b, c, scene } = begin("b")
+  const { a, b, c, scene } = beginBesideStrays()
   report(a, "leader", "c2")
   // The client opens further links while it waits.
   scene.roles["b"] = scene.roles["c"] = "leaderless"
@@ -65,20 +74,74 @@ it("uses a node again that has rejoined its cluster", () => {
   assert.deepStrictEqual(scene.countAttempts(), { a: 1 })
 })
 
-it("follows a restore as soon as the other endpoints have refused a probe", () => {
+/** Calls for this long, and returns the number of calls that `link` has got. */
+const countCallsAt = (scene: Scene, link: FakeLink, ms: number): number => {
+  for (let left = ms; left > 0; left -= 1000) {
+    scene.start("read", { timeoutMs: 1000 })
+    scene.run(1000)
+  }
+  return link.attempts.length
+}
+
+/** The nodes `b` and `c` refuse connections, and `a` leads another cluster. */
+const beginOutage = () => {
   const { a, b, c, scene } = begin("b")
-  for (const link of [a, b, c]) stop(scene, link)
   report(a, "leader", "c2")
+  for (const link of [b, c]) {
+    stop(scene, link)
+    link.refusal = closed
+  }
+  return { a, b, c, scene }
+}
+
+// fails-with: client-ignores-a-majority
+it("follows a restore as soon as most endpoints answer as the new cluster, and the others refuse", () => {
+  const { a, b, scene } = beginOutage()
+  b.refusal = null
+  report(b, "follower", "c2")
   scene.start("read")
-  scene.run(10)
-  for (const link of [b, c]) stop(scene, link)
   scene.run(100)
-  assert.deepStrictEqual(scene.countAttempts(), { a: 1 })
+  assert.lengthOf([...a.attempts, ...b.attempts], 1)
+})
+
+// fails-with: client-moves-to-a-minority, client-never-moves-to-a-minority
+it("moves to a minority of its endpoints only after its own cluster has been away for a minute", () => {
+  const { a, scene } = beginOutage()
+  assert.strictEqual(countCallsAt(scene, a, 59_000), 0)
+  assert.isAbove(countCallsAt(scene, a, 3000), 0)
+})
+
+// fails-with: client-counts-idle-time-as-an-outage
+it("does not count the time in which it was idle, since its cluster may have served then", () => {
+  const { a, scene } = beginOutage()
+  countCallsAt(scene, a, 2000)
+  scene.run(100_000)
+  assert.strictEqual(countCallsAt(scene, a, 30_000), 0)
+})
+
+it("begins that minute anew once its cluster has served", () => {
+  const { a, b, scene } = beginOutage()
+  countCallsAt(scene, a, 40_000)
+  report(b, "leader")
+  stop(scene, b)
+  assert.strictEqual(countCallsAt(scene, a, 40_000), 0)
+})
+
+// fails-with: client-counts-both-ip-versions
+it("follows a restore at once behind a name whose IPv6 address never answers", () => {
+  const scene = new Scene({ "127.0.0.1": "leader", "::1": null }, true)
+  scene.start("read")
+  const [v4, v6] = [scene.link("127.0.0.1"), scene.link("::1")]
+  v6.refusal = closed
+  report(v4, "leader")
+  v4.attempts.pop()!.succeed(null)
+  report(v4, "leader", "c2")
+  assert.strictEqual(countCallsAt(scene, v4, 1000), 1)
 })
 
 // fails-with: client-trusts-old-failures
 it("asks the followers that were restarted earlier before it takes its cluster for gone", () => {
-  const { a, b, c, scene } = begin("b")
+  const { a, b, c, scene } = beginBesideStrays()
   c.listener.lost(closed)
   report(a, "leader", "c2")
   scene.run(200)
@@ -93,7 +156,7 @@ it("asks the followers that were restarted earlier before it takes its cluster f
 
 // fails-with: client-resumes-an-old-outage
 it("asks its nodes again if it has been idle since an outage", () => {
-  const { a, b, c, scene } = begin("b")
+  const { a, b, c, scene } = beginBesideStrays()
   for (const link of [b, c]) report(link, "leaderless")
   report(a, "leader", "c2")
   scene.run(10_000)
@@ -106,7 +169,7 @@ it("asks its nodes again if it has been idle since an outage", () => {
 
 // fails-with: client-moves-without-a-leader
 it("avoids a node of another cluster that has no leader, and never moves to it", () => {
-  const { a, b, c, scene } = begin("b")
+  const { a, b, c, scene } = beginBesideStrays()
   report(a, "leaderless", "c2")
   for (const link of [b, c]) stop(scene, link)
   report(a, "leaderless", "c2")
@@ -132,14 +195,14 @@ it("a write with a session from before a restore begins anew, without doubt", ()
 // fails-with: client-never-follows-a-restore
 it.each(["leaderless", null] as const)("follows a restore within a deadline beside a leftover node (%s)", (role) => {
   const { a, b, c, scene } = begin("b")
-  stop(scene, b)
+  report(b, "follower", "c2")
   if (role === null) c.role = null
   else report(c, role)
   scene.roles["c"] = role
   report(a, "leader", "c2")
   const read = scene.start("read")
   scene.run(4000)
-  a.attempts[0]!.succeed("restored")
+  ;[...a.attempts, ...b.attempts][0]!.succeed("restored")
   assert.strictEqual(read.result, "restored")
 })
 
@@ -147,14 +210,14 @@ it.each(["leaderless", null] as const)("follows a restore within a deadline besi
 it("does not return to a frozen leader from before the restore", () => {
   const { a, b, c, scene } = begin("a")
   a.role = scene.roles["a"] = null
-  stop(scene, c)
+  report(c, "follower", "c2")
   report(b, "leader", "c2")
   scene.start("read")
   scene.run(4000)
   const before = scene.countAttempts()
   a.listener.heard()
   scene.start("read")
-  assert.deepStrictEqual(scene.countAttempts(), { ...before, b: 2 })
+  assert.deepStrictEqual(scene.countAttempts(), { ...before, b: (before["b"] ?? 0) + 1 })
 })
 
 // fails-with: client-believes-another-cluster
@@ -280,7 +343,7 @@ it("does not repeat a write in the cluster that it moves to, and gives an unsent
   const sent = scene.start("numbered")
   b.openings[0]!.succeed({ session: "7" })
   b.role = scene.roles["b"] = null
-  stop(scene, c)
+  report(c, "follower", "c2")
   const unsent = scene.start("numbered", { isSent: false })
   scene.run(4500)
   assert.deepStrictEqual([sent.failure?._tag, unsent, a.attempts.length], ["OutcomeUnknown", {}, 0])

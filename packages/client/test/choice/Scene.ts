@@ -112,13 +112,14 @@ export class Scene {
     return counts
   }
 
-  start(kind: Kind | "numbered", { isSent = true, key = "", timeoutMs = 5000 } = {}): Ending {
+  start(kind: Kind | "numbered", { isSent = true, key = "", readsPast = false, timeoutMs = 5000 } = {}): Ending {
     const ending: Ending = {}
     this.chooser.start({
       kind: kind === "numbered" ? "write" : kind,
       needsLeader: true,
       asksAll: false,
       timeoutMs,
+      readsPast,
       footprint: key === "" ? undefined : { changed: [key], read: [], ranges: [] },
       send: (link, attempt) => {
         attempt.isSent = isSent
@@ -130,6 +131,10 @@ export class Scene {
   }
 
   #makeAddress(id: string): Address<FakeLink> {
-    return { id, link: (listener) => this.links[this.links.push(new FakeLink(this, id, listener)) - 1]! }
+    return {
+      id,
+      isIpv6: id.includes(":"),
+      link: (listener) => this.links[this.links.push(new FakeLink(this, id, listener)) - 1]!
+    }
   }
 }

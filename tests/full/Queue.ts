@@ -1,58 +1,57 @@
-/** Chooses which parts run, and in which order. */
-import { hash, randomInt } from "node:crypto"
+/** Runs as much of a round as fits into the time, and records it. */
+import { randomInt } from "node:crypto"
 import type { Part } from "./Parts.ts"
 import { readRecord, type Run, updateRecord } from "./Record.ts"
-
-/** Parts that never ran come first. Their hashes mix the subjects. */
-const sortByAge = (parts: ReadonlyArray<Part>, runs: ReadonlyMap<string, Run>): ReadonlyArray<Part> => {
-  const rank = ({ name }: Part): string => `${runs.get(name)?.endedAt ?? ""} ${hash("sha1", name)}`
-  return parts.toSorted((a, b) => rank(a) < rank(b) ? -1 : 1)
-}
+import { compareText, estimateSeconds, type History, planRound, type Turn } from "./Round.ts"
+import type { Variant } from "./Variants.ts"
 
 /**
- * Yields the failed parts for half of the time, and then those that ran longest ago. A part starts only if its last
- * duration fits into the remaining time. The oldest one is exempt from that, or a long part might never get its turn.
+ * Yields the variants that go ahead for half of the time, and then those whose part ran longest ago. A variant starts
+ * only if it fits into the remaining time. The oldest is exempt from that, or a long one might never get its turn.
  */
-export function* chooseParts(
-  parts: ReadonlyArray<Part>,
-  runs: ReadonlyMap<string, Run>,
-  seconds: number
-): Generator<Part> {
+function* chooseVariants(round: ReadonlyArray<Turn>, runs: History["runs"], seconds: number): Generator<Variant> {
   const began = performance.now()
-  const fits = ({ minutes = 0, name }: Part, limit: number): boolean =>
-    (performance.now() - began) / 1000 + (runs.get(name)?.seconds ?? 60 * minutes) <= limit
-  const others: Array<Part> = []
-  for (const part of sortByAge(parts, runs)) {
-    if (runs.get(part.name)?.result === "failed" && fits(part, seconds / 2)) yield part
-    else others.push(part)
+  const fits = (variant: Variant, limit: number): boolean =>
+    (performance.now() - began) / 1000 + estimateSeconds(variant, runs) <= limit
+  const others: Array<Turn> = []
+  for (const turn of round) {
+    if (turn.reason !== "oldest" && fits(turn.variant, seconds / 2)) yield turn.variant
+    else others.push(turn)
   }
-  for (const [i, part] of others.entries()) if (i === 0 || fits(part, seconds)) yield part
+  others.sort((a, b) => compareText(a.since, b.since))
+  for (const [i, { variant }] of others.entries()) if (i === 0 || fits(variant, seconds)) yield variant
 }
 
-export interface QueueOptions {
+export type Outcome = Pick<Run, "result" | "cpuSeconds">
+
+export interface QueueOptions extends Pick<History, "hasChanged"> {
   readonly recordFile: string
   readonly commit: string
   readonly seconds: number
-  readonly runPart: (part: Part, seed: number) => Promise<Run["result"]>
+  readonly runVariant: (variant: Variant, seed: number) => Promise<Outcome>
 }
 
-/** Records each part when it has ended, so an interrupted one stays due. Returns the runs of this call. */
+/** Records each variant when it has ended, so an interrupted one stays due. Returns the runs of this call. */
 export const runQueue = async (
   parts: ReadonlyArray<Part>,
-  { commit, recordFile, runPart, seconds }: QueueOptions
+  { commit, hasChanged, recordFile, runVariant, seconds }: QueueOptions
 ): Promise<ReadonlyMap<string, Run>> => {
   const before = readRecord(recordFile)
   const done = new Map<string, Run>()
-  for (const part of chooseParts(parts, before, seconds)) {
-    const last = before.get(part.name)
-    // With fresh seeds, a failed part could pass although its bug is still there.
+  for (const variant of chooseVariants(planRound(parts, { runs: before, hasChanged }), before, seconds)) {
+    const { name } = variant
+    const last = before.get(name)
+    // With fresh seeds, a failed variant could pass although its bug is still there.
     const seed = last?.result === "failed" ? last.seed : randomInt(1_000_000, 1_000_000_000)
     const began = performance.now()
-    const result = await runPart(part, seed)
+    const outcome = await runVariant(variant, seed)
     const took = Math.round((performance.now() - began) / 1000)
-    const run = { result, commit, endedAt: new Date().toISOString(), seconds: took, seed }
-    updateRecord(recordFile, (runs) => runs.set(part.name, run))
-    done.set(part.name, run)
+    updateRecord(recordFile, (runs) => {
+      const failures = (runs.get(name)?.failures ?? 0) + Number(outcome.result === "failed")
+      const run = { ...outcome, commit, endedAt: new Date().toISOString(), seconds: took, failures, seed }
+      runs.set(name, run)
+      done.set(name, run)
+    })
   }
   return done
 }

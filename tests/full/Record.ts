@@ -1,4 +1,4 @@
-/** The last finished run of each part, in a text file with a line for each. */
+/** The last finished run of each variant, in a text file with a line for each. */
 import { readFileSync, renameSync, writeFileSync } from "node:fs"
 
 export interface Run {
@@ -7,28 +7,39 @@ export interface Run {
   /** In ISO format, which sorts by time. */
   readonly endedAt: string
   readonly seconds: number
-  /** Its first seed, if the part takes one. */
+  /** Undefined if it was not measured. The file then has a dash. */
+  readonly cpuSeconds: number | undefined
+  /** How many runs of the variant have failed so far, including this one. */
+  readonly failures: number
+  /** Its first seed, if the variant takes one. */
   readonly seed: number
 }
 
-const header = "# Written by `npm run test:full`: part, result, commit, end, seconds, first seed."
+const header =
+  "# Written by `npm run test:full`: variant, result, commit, end, seconds, CPU seconds, failures, first seed."
 
-/** A merge keeps the lines of both branches (`.gitattributes`), so the later run of a part counts. */
+/** A merge keeps the lines of both branches (`.gitattributes`), so the later run and the higher count of failures win. */
 export const readRecord = (file: string): Map<string, Run> => {
   const runs = new Map<string, Run>()
   for (const line of readFileSync(file, "utf8").split("\n")) {
     if (line === "" || line.startsWith("#")) continue
-    const [, name = "", result, commit = "", endedAt = "", seconds, seed] =
-      /^(\S+) +(\w+) (\w+) (\S+Z) +(\d+) (\d+)$/.exec(line) ?? []
+    const [, name = "", result, commit = "", endedAt = "", seconds, cpu, count, seed] =
+      /^(\S+) +(\w+) (\w+) (\S+Z) +(\d+) +(\d+|-) +(\d+) (\d+)$/.exec(line) ?? []
     if (result !== "passed" && result !== "failed") throw new Error(`${file} has an invalid line: ${line}`)
-    if (endedAt < (runs.get(name)?.endedAt ?? "")) continue
-    runs.set(name, { result, commit, endedAt, seconds: Number(seconds), seed: Number(seed) })
+    const other = runs.get(name)
+    const failures = Math.max(Number(count), other?.failures ?? 0)
+    const cpuSeconds = cpu === "-" ? undefined : Number(cpu)
+    const run = { result, commit, endedAt, seconds: Number(seconds), cpuSeconds, seed: Number(seed) } as const
+    runs.set(name, { ...other !== undefined && endedAt < other.endedAt ? other : run, failures })
   }
   return runs
 }
 
-export const formatRun = (name: string, { commit, endedAt, result, seconds, seed }: Run): string =>
-  [name.padEnd(40), result, commit, endedAt, String(seconds).padStart(5), seed].join(" ")
+export const formatRun = (name: string, run: Run): string => {
+  const { commit, cpuSeconds = "-", endedAt, failures, result, seconds, seed } = run
+  const numbers = [seconds, cpuSeconds, failures].map((value) => String(value).padStart(5))
+  return [name.padEnd(40), result, commit, endedAt, ...numbers, seed].join(" ")
+}
 
 /** Reads the file anew, since git or another queue may have changed it, and replaces it atomically. */
 export const updateRecord = (file: string, change: (runs: Map<string, Run>) => unknown): void => {

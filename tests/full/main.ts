@@ -1,47 +1,69 @@
 /** `npm run test:full`: the queue of all tests that are too long for the gate. */
-import { checkOut, findCommit, hasTool, releases, repository, runInGroup, system } from "@distkv/harness"
-import { mkdirSync, readFileSync, statfsSync, symlinkSync, writeFileSync } from "node:fs"
+import { checkOut, findCommit, hasTool, releases, repository, system } from "@distkv/harness"
+import { spawnSync } from "node:child_process"
+import { mkdirSync, statfsSync, symlinkSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { pathToFileURL } from "node:url"
 import { endWithUsage, parseNumber, readCommandLine } from "../../scripts/arguments.mjs"
 import type * as Parts from "./Parts.ts"
 import type { Part } from "./Parts.ts"
-import { chooseParts, runQueue } from "./Queue.ts"
-import { formatRun, readRecord, type Run, updateRecord } from "./Record.ts"
+import { runQueue } from "./Queue.ts"
+import { formatRun, readRecord, updateRecord } from "./Record.ts"
+import { describeRound, describeStatus } from "./Reports.ts"
+import type { History } from "./Round.ts"
+import { runVariantIn } from "./Running.ts"
+import type { Variant } from "./Variants.ts"
 
-const usage = `npm run test:full -- [PART…] [--minutes N] [--background] [--status | --list]
+const usage = `npm run test:full -- [NAME…] [--all] [--minutes N] [--background] [--status | --list]
 
-Tests the last commit in a checkout of its own: first the parts that failed, and then those that ran longest ago. A name
-such as chaos stands for all parts that begin with it. The results go to tests/full/record.txt, which you commit.
+Tests the last commit in a checkout of its own. In a round, each part runs the variants that ran longest ago. A name runs
+all variants of that part, or all that begin with it, such as chaos. The results go to tests/full/record.txt.
 
-  --minutes N    start only parts that should end within this time (default: run each part once)
-  --background   leave out the parts that need an idle machine
-  --status       only list the parts that have not passed since the last release
-  --list         only list the parts with their commands, in the order in which they are due`
+  --all          take every variant, and not only those of the next round
+  --minutes N    start only variants that should end within this time (default: a whole round)
+  --background   leave out the variants that need an idle machine
+  --status       only list the parts that have not passed since the last release, and the oldest variant
+  --list         only list the round in its order, with times and commands`
 
 const flag = { type: "boolean", default: false } as const
-const options = { minutes: { type: "string" }, background: flag, status: flag, list: flag } as const
-const { positionals: words, values: { background, list, minutes, status } } = readCommandLine(usage, options)
+const options = { minutes: { type: "string" }, all: flag, background: flag, status: flag, list: flag } as const
+const { positionals: words, values: { all, background, list, minutes, status } } = readCommandLine(usage, options)
 const seconds = minutes === undefined ? Infinity : 60 * parseNumber(usage, "minutes", minutes)
 const recordFile = join(import.meta.dirname, "record.txt")
-/** A command that takes longer has failed. Otherwise one that hangs would stay the oldest, and block the queue. */
-const limitMs = 3 * 3_600_000
 
 const loadParts = async (root: string): Promise<ReadonlyArray<Part>> => {
   const { parts }: typeof Parts = await import(pathToFileURL(join(root, "tests/full/Parts.ts")).href)
   return parts
 }
 
+const keepVariants = (parts: ReadonlyArray<Part>, keeps: (variant: Variant, part: Part) => boolean) =>
+  parts.map((part): Part => ({ ...part, variants: part.variants.filter((variant) => keeps(variant, part)) }))
+    .filter(({ variants }) => variants.length > 0)
+
+const isNamed = (word: string, { name }: Variant, part: Part): boolean =>
+  part.name === word || name === word || name.startsWith(`${word}-`)
+
+/** Variants that are asked for run whether or not it is their turn. */
+const takesAll = all || words.length > 0
+
 const selectParts = (parts: ReadonlyArray<Part>): ReadonlyArray<Part> => {
-  const named = words.flatMap((word) => {
-    const found = parts.filter(({ name }) => name === word || name.startsWith(`${word}-`))
-    return found.length > 0 ? found : endWithUsage(usage, `there is no part ${word}`)
-  })
-  return [...new Set(words.length > 0 ? named : parts)].filter(({ needs = [] }) =>
-    !background || !needs.includes("idle")
+  for (const word of words) {
+    const found = keepVariants(parts, (variant, part) => isNamed(word, variant, part))
+    if (found.length === 0) endWithUsage(usage, `there is no part or variant ${word}`)
+  }
+  return keepVariants(
+    parts,
+    (variant, part) =>
+      (words.length === 0 || words.some((word) => isNamed(word, variant, part))) &&
+      !(background && variant.needs?.includes("idle"))
   )
+    .map((part) => takesAll ? { ...part, perRound: part.variants.length } : part)
 }
+
+/** A commit that a rebase has replaced is unknown to git, and counts as a change. */
+const hasChanged: History["hasChanged"] = (files, commit) =>
+  takesAll || spawnSync("git", ["-C", repository, "diff", "--quiet", commit, "HEAD", "--", ...files]).status !== 0
 
 const readFreeBytes = ({ bavail, bsize } = statfsSync(tmpdir())): number => bavail * bsize
 
@@ -56,31 +78,10 @@ const conditions: Readonly<Record<string, () => boolean>> = {
 
 const isMet = (need: string): boolean => conditions[need]?.() ?? hasTool(need)
 
-const printStatus = (parts: ReadonlyArray<Part>): void => {
+const findLastRelease = () => {
   const [version, commit] = [...releases].at(-1)!
   // Times are compared, because a rebase may have replaced the commit of a run.
-  const releasedMs = 1000 * Number(system("git", "-C", repository, "show", "--no-patch", "--format=%ct", commit))
-  const runs = readRecord(recordFile)
-  const lines = parts.flatMap(({ name }) => {
-    const run = runs.get(name)
-    if (run === undefined) return `${name.padEnd(40)} never ran`
-    return run.result === "passed" && Date.parse(run.endedAt) > releasedMs ? [] : formatRun(name, run)
-  })
-  console.log([...lines, `${lines.length} of ${parts.length} parts have not passed since ${version}`].join("\n"))
-}
-
-const runPartIn = (cwd: string) => async ({ commands, name }: Part, seed: number): Promise<Run["result"]> => {
-  const log = join(import.meta.dirname, "results", `${name}.log`)
-  writeFileSync(log, "")
-  console.log(`── ${name}`)
-  let result: Run["result"] = "passed"
-  for (const command of commands.map((text) => text.replaceAll("$SEED", String(seed)))) {
-    const outcome = await runInGroup(["sh", "-c", command], { cwd, log, limitMs })
-    if (outcome === "passed") continue
-    result = "failed"
-    console.log(`${readFileSync(log, "utf8").split("\n").slice(-40).join("\n")}\n✗ ${outcome}: ${command}\n  ${log}`)
-  }
-  return result
+  return { version, atMs: 1000 * Number(system("git", "-C", repository, "show", "--no-patch", "--format=%ct", commit)) }
 }
 
 const runDueParts = async (): Promise<void> => {
@@ -92,18 +93,19 @@ const runDueParts = async (): Promise<void> => {
     mkdirSync(join(repository, folder), { recursive: true })
     symlinkSync(join(repository, folder), join(root, folder))
   }
-  const all = await loadParts(root)
+  const parts = await loadParts(root)
+  const names = parts.flatMap(({ variants }) => variants.map(({ name }) => name))
   updateRecord(recordFile, (runs) => {
-    for (const name of runs.keys()) if (!all.some((part) => part.name === name)) runs.delete(name)
+    for (const name of runs.keys()) if (!names.includes(name)) runs.delete(name)
   })
-  const { able = [], skipped = [] } = Object.groupBy(
-    selectParts(all),
-    ({ needs = [] }) => needs.every(isMet) ? "able" : "skipped"
-  )
+  const selected = selectParts(parts)
+  const skipped = selected.flatMap(({ variants }) => variants).filter(({ needs = [] }) => !needs.every(isMet))
   for (const [need, some] of Map.groupBy(skipped, ({ needs = [] }) => needs.find((one) => !isMet(one)))) {
     console.log(`Skipped without ${need}: ${some.map(({ name }) => name).join(", ")}`)
   }
-  const done = await runQueue(able, { recordFile, commit, seconds, runPart: runPartIn(root) })
+  const able = keepVariants(selected, (variant) => !skipped.includes(variant))
+  const runVariant = runVariantIn(root, join(import.meta.dirname, "results"))
+  const done = await runQueue(able, { recordFile, commit, hasChanged, seconds, runVariant })
   for (const [name, run] of done) console.log(formatRun(name, run))
   const failed = [...done.values()].filter(({ result }) => result === "failed").length
   console.log(`${done.size - failed} passed, ${failed} failed, ${skipped.length} skipped`)
@@ -111,9 +113,8 @@ const runDueParts = async (): Promise<void> => {
   if (failed > 0 || done.size === 0 || (minutes === undefined && skipped.length > 0)) process.exitCode = 1
 }
 
-if (status) printStatus(selectParts(await loadParts(repository)))
-else if (list) {
-  for (const part of chooseParts(selectParts(await loadParts(repository)), readRecord(recordFile), Infinity)) {
-    console.log(`${part.name.padEnd(40)} ${part.commands.join("; ")}`)
-  }
+if (status || list) {
+  const parts = selectParts(await loadParts(repository))
+  const history = { runs: readRecord(recordFile), hasChanged }
+  console.log((status ? describeStatus(parts, history, findLastRelease()) : describeRound(parts, history)).join("\n"))
 } else await runDueParts()

@@ -9,15 +9,15 @@ permissions:
   contents: read
 jobs:
   queue:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 360
     container:
       image: node:24-bookworm # the judges and the check of deploy need Debian 12
       options: --privileged --init --cgroupns=host # for namespaces, mounts and cgroups
       volumes:
-        - /mnt/tmp:/tmp # the runner's large disk, since one part needs 46 GB
+        - /mnt/tmp:/tmp # the runner's large disk, since one test needs 46 GB
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # older releases are installed from the history
       - run: |
@@ -28,7 +28,7 @@ jobs:
           apt-get -qq install --no-install-recommends bubblewrap chromium debootstrap fonts-dejavu-core iproute2 \
             nginx openssh-client pkg-config prometheus python3-redis qemu-system-x86 redis-server redis-tools \
             strace systemd util-linux-extra valgrind
-      - uses: mamba-org/setup-micromamba@v2
+      - uses: mamba-org/setup-micromamba@v3
       - run: |
           micromamba create -y -p "$RUNNER_TEMP/tools" -c conda-forge docker-compose etcd \
             kubernetes-client=1.34 kubernetes-server=1.34 minio-server
@@ -40,7 +40,7 @@ jobs:
           npm run test:full -- --minutes 300
         timeout-minutes: 340
       - if: always()
-        uses: actions/upload-artifact@v4
+        uses: actions/upload-artifact@v7
         with:
           name: results
           path: |
@@ -48,11 +48,11 @@ jobs:
             tests/*/results
   # The queue's guest has stand-ins for the base images. The runner's own Docker pulls the real ones.
   docker:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 30
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/setup-node@v4
+      - uses: actions/checkout@v6
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
       - run: sudo env "PATH=$PATH" npm run deploy:check -- real-compose real-images
@@ -60,12 +60,12 @@ jobs:
   record:
     needs: queue
     if: always()
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     permissions:
       contents: write
     steps:
-      - uses: actions/checkout@v4
-      - uses: actions/download-artifact@v4
+      - uses: actions/checkout@v6
+      - uses: actions/download-artifact@v7
         with:
           name: results
           path: ${{ runner.temp }}/results

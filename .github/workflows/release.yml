@@ -14,16 +14,16 @@ defaults:
     shell: bash # with pipefail
 jobs:
   packages:
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04 # it has Redis 7.0.15, with which the tests compare
     timeout-minutes: 120
     outputs:
       version: ${{ steps.version.outputs.version }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           fetch-depth: 0 # older releases are installed from the history
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
       - id: version
@@ -35,8 +35,10 @@ jobs:
           fi
           echo "version=$version" >> "$GITHUB_OUTPUT"
       - run: bash .ci/run
+        env:
+          DISTKV_RELEASE: "true" # the comparisons with Redis fail instead of being skipped
       - run: npm run pack
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: part-packages
           path: packed/*.tgz
@@ -55,13 +57,13 @@ jobs:
       ARCH: ${{ matrix.arch }}
       VERSION: ${{ needs.packages.outputs.version }}
     steps:
-      - uses: actions/checkout@v4
+      - uses: actions/checkout@v6
         with:
           persist-credentials: false
-      - uses: actions/setup-node@v4
+      - uses: actions/setup-node@v6
         with:
           node-version: 24
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           name: part-packages
           path: deploy/packed
@@ -77,7 +79,7 @@ jobs:
           trap 'docker logs node; docker rm --force --volumes node' EXIT
           timeout 60 sh -c 'until docker exec node node /usr/local/lib/healthcheck.mjs /readyz; do sleep 1; done'
           docker save "distkv:$VERSION" | gzip > "packed/distkv-$VERSION-image-$ARCH.tar.gz"
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: part-${{ matrix.arch }}
           path: packed/*.tar.gz
@@ -85,17 +87,17 @@ jobs:
   # A job of its own, so that no installed package runs beside a token that can write.
   release:
     needs: binaries
-    runs-on: ubuntu-latest
+    runs-on: ubuntu-24.04
     timeout-minutes: 15
     permissions:
       contents: write
     steps:
-      - uses: actions/download-artifact@v4
+      - uses: actions/download-artifact@v7
         with:
           pattern: part-*
           merge-multiple: true
       - run: sha256sum distkv-* > SHA256SUMS
-      - uses: actions/upload-artifact@v4
+      - uses: actions/upload-artifact@v7
         with:
           name: release
           path: |

@@ -13,6 +13,10 @@ import { parseReply } from "../../src/protocol/ReplyParser.ts"
 /** Other versions answer differently. If it is missing, `scripts/check.mjs` says what was left out. */
 export const hasRedisServer: boolean = String(spawnSync("redis-server", ["--version"]).stdout).includes("v=7.0.15 ")
 
+if (!hasRedisServer && process.env["DISTKV_RELEASE"] === "true") {
+  throw new Error("a release must be compared with Redis, but redis-server 7.0.15 is not on the PATH")
+}
+
 export class Connection {
   private readonly socket: Socket
   private unread: Buffer = Buffer.alloc(0)

@@ -50,5 +50,5 @@ export const checkWindow = async (cluster: MixedCluster): Promise<void> => {
   if (await awaitWindow(cluster) <= first) throw new Violation("the 24 hours went on through a rollback")
   expectText("the new command line", cluster.finish("new"), "the upgrade is finished")
   if (await cluster.readUpgrade() !== undefined) throw new Violation("the finished upgrade is still pending")
-  expectText("an old node that joins", await cluster.joinWithOld(), "it does not support level 4")
+  expectText("an old node that joins", await cluster.joinWithOld(), "it does not support level 5")
 }

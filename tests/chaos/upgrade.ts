@@ -70,7 +70,7 @@ interface ClusterJson {
 
 const revision = readRevision()
 const programs: Readonly<Record<Build, string>> = { new: programFile, old: checkOut(revision).program }
-const oldRelease = ["0.5.0", "0.6.0", "0.7.0"].find((release) => findCommit(revision) === findCommit(release))
+const oldRelease = ["0.5.0", "0.6.0", "0.7.0", "0.8.0"].find((release) => findCommit(revision) === findCommit(release))
 const home = mkdtempSync(join(tmpdir(), "distkv-mixed-"))
 const names = ["n1", "n2", "n3"]
 const nodes = new Map<string, Node>()
@@ -282,7 +282,7 @@ const tryDowngrade = async (): Promise<void> => {
   await sleep(3000)
   const result = isAlive(child) ? "keeps running" : `ends with ${child.exitCode ?? child.signalCode}`
   console.log(`the older build on upgraded data ${result}`)
-  if (oldRelease) expectText("its log", readFileSync(log, "utf8").slice(before), "does not support (level 4)")
+  if (oldRelease) expectText("its log", readFileSync(log, "utf8").slice(before), "does not support (level 5)")
 }
 
 try {

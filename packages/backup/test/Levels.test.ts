@@ -17,7 +17,7 @@ const startAnew = (world: BucketWorld): void => {
   world.awaitServing()
 }
 
-it.each([1, 2, 3])(
+it.each([1, 2, 3, 4])(
   "a start from the bucket neither finishes an upgrade from level %i, nor undoes its finish",
   (level) => {
     const world = new BucketWorld({ expect: 1 })
@@ -25,7 +25,7 @@ it.each([1, 2, 3])(
     setLevel(replicas, level)
     world.add()
     replicas.awaitWhole()
-    setLevel(replicas, 4)
+    setLevel(replicas, 5)
     replicas.run(2 * T)
     const { upgrade } = replicas.status(leaderOf(world))!
     assert.isNumber(upgrade?.finishesAt)
@@ -33,7 +33,7 @@ it.each([1, 2, 3])(
     assert.deepStrictEqual([readLevel(world), replicas.status(leaderOf(world))!.upgrade], [level, upgrade])
     replicas.node(leaderOf(world)).fork(finishUpgrade)
     startAnew(world)
-    assert.strictEqual(readLevel(world), 4)
+    assert.strictEqual(readLevel(world), 5)
   }
 )
 

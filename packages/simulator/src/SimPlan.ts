@@ -233,10 +233,10 @@ const drawGeneralPlan = (seed: number, overrides: PlanOverrides): SimPlan => {
   }
 }
 
-/** The options of a `SimCluster` for the nodes' first version. Before an upgrade, its level is 1 or 2. */
+/** The options of a `SimCluster` for the nodes' first version. Before an upgrade, its level is 1, 2 or 4. */
 export const firstVersionOf = ({ classes, features, seed }: SimPlan): { readonly features: number } => ({
   features,
-  ...(classes.has("upgrade") && atLevel(features === ownFeatures && seed % 4 < 2 ? 2 : 1))
+  ...(classes.has("upgrade") && atLevel(features === ownFeatures ? [2, 4, 4, 1][seed % 4]! : 1))
 })
 
 /** The features of version 0.2.0. */

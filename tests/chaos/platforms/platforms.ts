@@ -13,7 +13,7 @@ import { scenarios } from "./Scenarios.ts"
 const help = `usage: npm run chaos -- platforms [options]
 
   --tarball FILE   for volumes-* and bucket-*: install this file, instead of packing the checkout
-  --tarball-0.4.0 F, --tarball-0.5.0 F, --tarball-0.6.0 F, --tarball-0.7.0 F
+  --tarball-0.4.0 F, --tarball-0.5.0 F, --tarball-0.6.0 F, --tarball-0.7.0 F, --tarball-0.8.0 F
                    the same for these versions
 ${describeSeries(scenarios)}`
 
@@ -23,7 +23,8 @@ const options = {
   "tarball-0.4.0": { type: "string" },
   "tarball-0.5.0": { type: "string" },
   "tarball-0.6.0": { type: "string" },
-  "tarball-0.7.0": { type: "string" }
+  "tarball-0.7.0": { type: "string" },
+  "tarball-0.8.0": { type: "string" }
 } as const
 
 export const platforms = async (args: ReadonlyArray<string>): Promise<void> => {

@@ -10,7 +10,7 @@ const three = ["r1", "r2", "r3"]
 
 const startJob = (replicas: ReplicaWorld): string => {
   const job = replicas.create(undefined, { voter: false })
-  setLevel(replicas, 4, [job.id])
+  setLevel(replicas, 5, [job.id])
   job.start()
   return job.id
 }
@@ -27,7 +27,7 @@ const awaitStanding = (replicas: ReplicaWorld, id: string, standing: string | un
     ms
   )
 
-describe.for([2, 4])("under leaders of level %i, a member with voter: false", (level) => {
+describe.for([2, 5])("under leaders of level %i, a member with voter: false", (level) => {
   const startCluster = (count = 3): ReplicaWorld => {
     const replicas = new ReplicaWorld({ omitsExpect: true })
     setLevel(replicas, level)
@@ -85,7 +85,7 @@ describe.for([2, 4])("under leaders of level %i, a member with voter: false", (l
     awaitReady(replicas, "r1")
     if (level === 2) assert.include(waitingOf(replicas, "r1"), "once the leader runs this version")
     else assert.include(replicas.voters, "r1")
-    setLevel(replicas, 4)
+    setLevel(replicas, 5)
     replicas.awaitWhole()
     replicas.run(4 * T)
     replicas.call("r2", (kv) => kv.members.demote("r1"))
@@ -107,7 +107,7 @@ describe.for([2, 4])("under leaders of level %i, a member with voter: false", (l
     if (ending === "close") replicas.close(demoted)
     else replicas.node(demoted).crash()
     replicas.run(4 * T)
-    setLevel(replicas, 4)
+    setLevel(replicas, 5)
     replicas.startWithVoter(demoted, true)
     awaitReady(replicas, demoted)
     replicas.run(5 * T)

@@ -28,7 +28,7 @@ const startAt = (level: number, nodes = 3, options: SimClusterOptions = {}): Sim
 
 const upgradeAll = (cluster: SimCluster): void => {
   cluster.network.announced = ownFeatures
-  setLevel(cluster, 4)
+  setLevel(cluster, 5)
   cluster.run(1000)
 }
 
@@ -45,12 +45,9 @@ const hideLevels = ({ network }: SimCluster, starts: number): void => {
 
 const findFollower = (cluster: SimCluster): string => cluster.ids.find((id) => id !== cluster.leader())!
 
-const releases = ["0.4.0", "0.5.0", "0.6.0", "0.7.0"]
+const releases = ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"]
 
-const olderMembers = [["leader", 1], ["follower", 1], ["leader", 2], ["follower", 2], ["leader", 3], [
-  "follower",
-  3
-]] as const
+const olderMembers = [1, 2, 3, 4].flatMap((level) => [["leader", level], ["follower", level]] as const)
 
 const hour = 3_600_000
 
@@ -63,14 +60,14 @@ const restartAfter = (cluster: SimCluster, hours: number): void => {
 }
 
 describe("a new cluster", () => {
-  it.each(["founded", "joined"] as const)("that is %s has level 4 at once", (begin) => {
+  it.each(["founded", "joined"] as const)("that is %s has level 5 at once", (begin) => {
     const cluster = SimCluster.make({ begin })
     cluster.start()
-    assert.deepStrictEqual(readLevels(cluster), [4, 4, 4])
+    assert.deepStrictEqual(readLevels(cluster), [5, 5, 5])
     assert.isUndefined(readUpgrade(cluster))
   })
 
-  it.each([[4, []], [3, ["r2"]], [2, ["r2"]], [1, ["r1"]], [1, ["r3"]]])(
+  it.each([[5, []], [4, ["r2"]], [3, ["r2"]], [2, ["r2"]], [1, ["r1"]], [1, ["r3"]]])(
     "of replicas has level %i if that is the level of %j",
     (level, older) => {
       const replicas = new ReplicaWorld()
@@ -83,7 +80,7 @@ describe("a new cluster", () => {
 })
 
 describe("an upgraded cluster", () => {
-  it.each([[3, 3], [2, 1], [2, 3], [1, 1], [1, 3], [0, 3]])(
+  it.each([[4, 3], [3, 3], [2, 1], [2, 3], [1, 1], [1, 3], [0, 3]])(
     "of level %i with %i nodes rises after 24 hours",
     (level, nodes) => {
       const cluster = startAt(level, nodes)
@@ -95,12 +92,12 @@ describe("an upgraded cluster", () => {
       restartAfter(cluster, 23.9)
       assert.deepStrictEqual([cluster.call("n1", readLevel), readUpgrade(cluster)], [level, upgrade])
       restartAfter(cluster, 0.1)
-      assert.deepStrictEqual([cluster.call("n1", readLevel), readUpgrade(cluster)], [4, undefined])
+      assert.deepStrictEqual([cluster.call("n1", readLevel), readUpgrade(cluster)], [5, undefined])
     }
   )
 
   it("sends no more reports for that time than a finished one", () => {
-    const [unfinished, finished] = [startAt(2), startAt(4)].map((cluster) => {
+    const [unfinished, finished] = [startAt(2), startAt(5)].map((cluster) => {
       upgradeAll(cluster)
       cluster.run(10_000)
       let reports = 0
@@ -121,7 +118,7 @@ describe("an upgraded cluster", () => {
       if (message._tag === "LinkReport") clocks.add(message.upgradeWallMs)
       return "deliver"
     }
-    setLevel(cluster, 4, cluster.ids.filter((id) => id !== cluster.leader()))
+    setLevel(cluster, 5, cluster.ids.filter((id) => id !== cluster.leader()))
     cluster.run(5000)
     assert.deepStrictEqual([...clocks], [undefined])
   })
@@ -131,7 +128,7 @@ describe("an upgraded cluster", () => {
     upgradeAll(cluster)
     hideLevels(cluster, count)
     restartAfter(cluster, 24)
-    assert.deepStrictEqual(readLevels(cluster), [4, 4, 4])
+    assert.deepStrictEqual(readLevels(cluster), [5, 5, 5])
   })
 
   it("shows its callers no lease for that time", () => {
@@ -154,12 +151,12 @@ describe("an upgraded cluster", () => {
     restartAfter(cluster, 23)
     assert.deepStrictEqual(readLevels(cluster), [level, level, level])
     restartAfter(cluster, 1)
-    assert.deepStrictEqual(readLevels(cluster), [4, 4, 4])
+    assert.deepStrictEqual(readLevels(cluster), [5, 5, 5])
   })
 
   it("of level 1 rises only to level 2 while a member of 0.6.0 is left", () => {
     const cluster = startAt(1)
-    setLevel(cluster, 4)
+    setLevel(cluster, 5)
     setLevel(cluster, 2, ["n3"])
     cluster.run(1000)
     restartAfter(cluster, 48)
@@ -167,7 +164,7 @@ describe("an upgraded cluster", () => {
     assert.deepStrictEqual(readUpgrade(cluster), { rollbackTo: "0.6.0", finishesAt: null })
   })
 
-  it("does not count the time in which it ran 0.6.0 towards level 4", () => {
+  it("does not count the time in which it ran 0.6.0 towards level 5", () => {
     const cluster = startAt(1)
     setLevel(cluster, 2)
     cluster.run(1000)
@@ -176,7 +173,7 @@ describe("an upgraded cluster", () => {
     restartAfter(cluster, 23)
     assert.deepStrictEqual(readLevels(cluster), [1, 1, 1])
     restartAfter(cluster, 1)
-    assert.deepStrictEqual(readLevels(cluster), [4, 4, 4])
+    assert.deepStrictEqual(readLevels(cluster), [5, 5, 5])
   })
 
   it("waits for a member that is away when the 24 hours end", () => {
@@ -189,7 +186,7 @@ describe("an upgraded cluster", () => {
     assert.include(cluster.call("n1", Effect.flip(finishUpgrade)).message, "n3 cannot be reached")
     assert.strictEqual(cluster.call("n1", readLevel), 1)
     cluster.restart("n3")
-    assert.deepStrictEqual(readLevels(cluster), [4, 4, 4])
+    assert.deepStrictEqual(readLevels(cluster), [5, 5, 5])
   })
 
   it("keeps its way back to 0.5.0 when a call finishes level 1", () => {
@@ -210,7 +207,7 @@ describe.each([0, 1, 2])("a wrong clock in a cluster of level %i", (level) => {
     restartAfter(cluster, hours - 0.1)
     assert.strictEqual(cluster.call(cluster.leader()!, readLevel), level)
     restartAfter(cluster, 0.1)
-    assert.strictEqual(cluster.call(cluster.leader()!, readLevel), 4)
+    assert.strictEqual(cluster.call(cluster.leader()!, readLevel), 5)
   }
 
   it("does not end the 24 hours if it is the leader's, and jumps ahead", () => {
@@ -253,7 +250,7 @@ describe.each([0, 1, 2])("a wrong clock in a cluster of level %i", (level) => {
     const cluster = startAt(level)
     moveClock(cluster, findFollower(cluster), -1000)
     upgradeAll(cluster)
-    assert.strictEqual(cluster.call("n1", Effect.andThen(finishUpgrade, readLevel)), 4)
+    assert.strictEqual(cluster.call("n1", Effect.andThen(finishUpgrade, readLevel)), 5)
   })
 
   it("that was far ahead lets them begin anew once it is corrected", () => {
@@ -267,7 +264,7 @@ describe.each([0, 1, 2])("a wrong clock in a cluster of level %i", (level) => {
   })
 })
 
-describe.each([1, 2, 3])("in a cluster of level 4, a node of level %i", (level) => {
+describe.each([1, 2, 3, 4])("in a cluster of level 5, a node of level %i", (level) => {
   const expectStop = (cluster: SimCluster, id: string, message: string): void => {
     const node = cluster.node(id)
     cluster.until(`the stop of ${id}`, () => node.condition === "stopped")
@@ -280,25 +277,25 @@ describe.each([1, 2, 3])("in a cluster of level 4, a node of level %i", (level) 
   }
 
   it("does not start", () => {
-    const cluster = startAt(4, 1)
+    const cluster = startAt(5, 1)
     cluster.close("n1")
     makeOlder(cluster, "n1")
     cluster.restart("n1")
-    expectStop(cluster, "n1", "does not support (level 4)")
+    expectStop(cluster, "n1", "does not support (level 5)")
   })
 
   it("is not admitted", () => {
-    const cluster = startAt(4)
+    const cluster = startAt(5)
     cluster.addNode("n4", "await").start()
     makeOlder(cluster, "n4")
     cluster.run(100)
     const join = DistKv.use((kv) => Effect.flip(kv.join(cluster.node("n2").address)))
-    assert.include(cluster.call("n4", join).message, "it does not support level 4")
+    assert.include(cluster.call("n4", join).message, "it does not support level 5")
     assert.isFalse(cluster.isMember("n4"))
   })
 
   it("gets no vote", () => {
-    const cluster = startAt(4)
+    const cluster = startAt(5)
     const [leader, older] = [cluster.leader()!, findFollower(cluster)]
     cluster.call(leader, DistKv.use((kv) => kv.members.demote(older)))
     cluster.converge()
@@ -312,21 +309,21 @@ describe.each([1, 2, 3])("in a cluster of level 4, a node of level %i", (level) 
   })
 
   it("stops even if it holds the membership already, as after a snapshot", () => {
-    const cluster = startAt(4)
+    const cluster = startAt(5)
     cluster.converge()
     const older = findFollower(cluster)
     makeOlder(cluster, older)
-    expectStop(cluster, older, "does not support (level 4)")
+    expectStop(cluster, older, "does not support (level 5)")
   })
 })
 
 describe("the finish", () => {
-  it.each([0, 1, 2, 3])("raises a cluster of level %i to 4, also through a follower", (level) => {
+  it.each([0, 1, 2, 3, 4])("raises a cluster of level %i to 5, also through a follower", (level) => {
     const cluster = startAt(level)
     upgradeAll(cluster)
     assert.deepStrictEqual(readLevels(cluster), [level, level, level])
-    assert.strictEqual(cluster.call(findFollower(cluster), Effect.andThen(finishUpgrade, readLevel)), 4)
-    assert.deepStrictEqual(readLevels(cluster), [4, 4, 4])
+    assert.strictEqual(cluster.call(findFollower(cluster), Effect.andThen(finishUpgrade, readLevel)), 5)
+    assert.deepStrictEqual(readLevels(cluster), [5, 5, 5])
     assert.isUndefined(readUpgrade(cluster))
   })
 
@@ -350,13 +347,13 @@ describe("the finish", () => {
     hideLevels(cluster, 3)
     cluster.start()
     const [leader, follower] = [cluster.leader()!, findFollower(cluster)]
-    setLevel(cluster, 4, cluster.ids.filter((id) => id !== follower))
+    setLevel(cluster, 5, cluster.ids.filter((id) => id !== follower))
     cluster.run(1000)
     assert.include(cluster.call(leader, Effect.flip(finishUpgrade)).message, `${follower} must be upgraded`)
     upgradeAll(cluster)
     assert.include(cluster.call(follower, Effect.flip(finishUpgrade)).message, "send the request to that node")
     cluster.call(leader, finishUpgrade)
-    assert.deepStrictEqual(readLevels(cluster), [4, 4, 4])
+    assert.deepStrictEqual(readLevels(cluster), [5, 5, 5])
   })
 
   it("does not count as long as its entry is not committed", () => {

@@ -18,34 +18,34 @@ it.live("a new node has nothing to finish", () =>
   onNode(() =>
     Effect.gen(function*() {
       yield* (yield* DistKv).set("k", "v")
-      assert.strictEqual(yield* readLevel, 4)
+      assert.strictEqual(yield* readLevel, 5)
       assert.include((yield* runUpgrade()).stdout, "no upgrade is pending")
       assert.include(yield* runUpgrade("--finish", "--json"), { status: 0, stdout: `{"upgrade":null}\n` })
     })
   ))
 
 it.live("an upgraded node names its way back, until the command finishes the upgrade", () => {
-  let level = 3
+  let level = 4
   return onNode(() =>
     Effect.gen(function*() {
       yield* (yield* DistKv).set("k", "v")
-      level = 4
-      assert.strictEqual(yield* readLevel, 3)
-      assert.include((yield* runUpgrade()).stdout, "a rollback to 0.7.0 is possible until")
-      assert.include(yield* runUpgrade("--finish"), { status: 0, stdout: "the upgrade is finished\n" })
+      level = 5
       assert.strictEqual(yield* readLevel, 4)
+      assert.include((yield* runUpgrade()).stdout, "a rollback to 0.8.0 is possible until")
+      assert.include(yield* runUpgrade("--finish"), { status: 0, stdout: "the upgrade is finished\n" })
+      assert.strictEqual(yield* readLevel, 5)
       assert.include((yield* runUpgrade()).stdout, "no upgrade is pending")
     })
   ).pipe(Effect.provideService(ProgramLevel, () => level))
 })
 
-it.live.each([[4, 0], [3, 1], [2, 1], [1, 1]])(
+it.live.each([[5, 0], [4, 1], [3, 1], [2, 1], [1, 1]])(
   "at level %i, the command ends with %i for a token that may only write",
   ([first, status]) => {
     let level = first!
     return onGuarded(function*({ create, kv, url }) {
       const env = { DISTKV_TOKEN: yield* create("deploy", "write") }
-      level = 4
+      level = 5
       const result = yield* runInProcess(["upgrade", "--finish", "--endpoint", url], { env })
       assert.strictEqual(Math.sign(result.status), status, result.stderr)
       assert.strictEqual(findNodeCalls(kv)?.readLevel(), first)

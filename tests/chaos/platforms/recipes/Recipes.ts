@@ -114,7 +114,8 @@ const all = {
   "upgrade": upgradeFrom("0.4.0"),
   "rollback": upgradeFrom("0.5.0"),
   "rollback-0.6.0": upgradeFrom("0.6.0"),
-  "rollback-0.7.0": upgradeFrom("0.7.0")
+  "rollback-0.7.0": upgradeFrom("0.7.0"),
+  "rollback-0.8.0": upgradeFrom("0.8.0")
 }
 
 export const recipeScenarios: ReadonlyArray<[string, Scenario]> = Object.entries(all)

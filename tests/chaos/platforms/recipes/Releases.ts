@@ -4,7 +4,7 @@ import { join, resolve } from "node:path"
 import { installTarball, packCheckout, withVersionsOf } from "../../client/Projects.ts"
 
 /** The releases to which a cluster can be rolled back. */
-export type OldRelease = "0.4.0" | "0.5.0" | "0.6.0" | "0.7.0"
+export type OldRelease = "0.4.0" | "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0"
 
 /** `current` and `next` have the version under test, the latter with Next.js. */
 export type Release = "current" | "next" | OldRelease

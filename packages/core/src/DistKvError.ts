@@ -8,6 +8,7 @@ import type { HttpServerResponse } from "effect/http/HttpServerResponse"
 import { Entry } from "./domain/Entry.ts"
 import { httpStatus, httpStatusOf, respondable } from "./domain/HttpStatus.ts"
 import { LeaseId } from "./domain/Lease.ts"
+import { overloadReasons } from "./domain/overload/Reason.ts"
 import { Revision } from "./domain/Position.ts"
 
 /** Tells whether a failed command took effect. */
@@ -104,9 +105,13 @@ export class DeadlineExceeded extends Schema.TaggedError<DeadlineExceeded>()("De
   readonly applied: Applied = "no"
 }
 
-/** A queue is full, or too long for the call to end in time. Try again after `retryAfterMs` milliseconds. */
+/**
+ * The store is too busy for the call, which had no effect. `reason` names what is short, unless an older node has
+ * refused the call. Try again after `retryAfterMs` milliseconds.
+ */
 export class Overloaded extends Schema.TaggedError<Overloaded>()("Overloaded", {
   retryAfterMs: Schema.Int,
+  reason: Schema.optionalKey(Schema.Literals(overloadReasons)),
   ...detail
 }, { httpApiStatus: httpStatus.Overloaded }) {
   [respondable](): Effect.Effect<HttpServerResponse> {

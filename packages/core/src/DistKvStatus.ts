@@ -2,6 +2,7 @@
 import type { Address, ClusterId, NodeId, PublicKey, Refusal } from "./domain/Identity.ts"
 import type { SnapshotProgress } from "./domain/MemberReport.ts"
 import type { Member, MemberChange } from "./domain/Membership.ts"
+import type { OverloadReason } from "./domain/overload/Reason.ts"
 import type { LogIndex, Revision, Term } from "./domain/Position.ts"
 
 /** A learner is a member that does not vote. A node that is not a member (see `refused`) is a follower. */
@@ -210,7 +211,10 @@ export interface NodeMetrics {
   readonly retried: number
   /** Open sessions, including those of the members themselves. */
   readonly sessions: number
+  /** The calls at this node that got `Overloaded`. */
   readonly overloaded: number
+  /** The same by the error's `reason`. Absent if a remote node runs 0.8.0 or older. */
+  readonly overloadedBy?: Readonly<Record<OverloadReason | "unknown", number>> | undefined
   /** Messages dropped and forwarded writes refused because a peer exceeded its share of the inbox. */
   readonly peerMessagesDropped: number
   readonly peerWritesRefused: number

@@ -155,6 +155,7 @@ export type { LogEntry } from "./domain/LogEntry.ts"
 export { SnapshotProgress } from "./domain/MemberReport.ts"
 export { emptyMembership, Member, MemberChange, Membership, Standing, Tombstone } from "./domain/Membership.ts"
 export type { DurationInput } from "./domain/Milliseconds.ts"
+export type { OverloadReason } from "./domain/overload/Reason.ts"
 export {
   directoryOf,
   envelopeOf,

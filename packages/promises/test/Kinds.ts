@@ -3,13 +3,14 @@ import * as fs from "node:fs"
 import * as os from "node:os"
 import * as path from "node:path"
 import { afterAll, beforeAll, describe } from "vitest"
-import { connect, type DistKv, open, type StartOptions } from "../src/index.ts"
+import { connect, type DistKv, open, type OpenOptions, type StartOptions } from "../src/index.ts"
 import { User } from "./sharing/User.ts"
 
 /** Declares the tests once for each kind. They share its store, so each needs keys of its own. */
 export const forEachKind = (
   declare: (store: () => DistKv) => void,
-  logs: Pick<StartOptions, "log" | "logLevel"> = { logLevel: "none" }
+  logs: Pick<StartOptions, "log" | "logLevel"> = { logLevel: "none" },
+  nodeOptions: Pick<OpenOptions, "settings"> = {}
 ): void =>
   describe.each(["memory", "disk", "thread", "frames", "HTTP", "shared", "attached"])("%s", (kind) => {
     const stores: Array<DistKv> = []
@@ -19,9 +20,9 @@ export const forEachKind = (
       dataDir = fs.mkdtempSync(path.join(os.tmpdir(), "distkv-promises-"))
       const isRemote = kind === "frames" || kind === "HTTP"
       const shared = kind === "shared" || kind === "attached"
-      if (kind === "attached") await (owner = new User()).open({ dataDir })
+      if (kind === "attached") await (owner = new User()).open({ dataDir, ...nodeOptions })
       const onDisk = { dataDir, shared, thread: kind === "thread", http: isRemote && { port: 0 } }
-      const node = await open({ ...kind === "memory" ? { memory: true } : onDisk, ...logs })
+      const node = await open({ ...kind === "memory" ? { memory: true } : onDisk, ...nodeOptions, ...logs })
       stores.push(node)
       if (isRemote) {
         stores.unshift(await connect({ endpoints: [node.url!], webSocket: kind === "frames", ...logs }))

@@ -9,6 +9,7 @@ const describeWait = (timeoutMs: number, behind: string): Overloaded =>
   new Overloaded({
     message: `the call has waited in this client for ${timeoutMs} ms behind ${behind}, and was not sent: ` +
       "make fewer calls at once, or give them a longer timeout",
+    reason: "limit",
     retryAfterMs: 100
   })
 

@@ -16,6 +16,7 @@ const minLeftShare = 1 / 4
 export const tooLate: Overloaded = new Overloaded({
   message: "this client makes calls like this one faster than they are served, so it was not sent; " +
     "try again later, or make fewer",
+  reason: "load",
   retryAfterMs: shedRetryMs
 })
 

@@ -19,6 +19,7 @@ import {
   NotFound,
   OutcomeUnknown,
   Overloaded,
+  overloadReasons,
   type ServiceError,
   SessionExpired,
   Shutdown,
@@ -96,6 +97,8 @@ const fieldsOf = (error: ServiceError): string => {
     }
     case "MembershipRejected":
       return `,"reason":${JSON.stringify(error.reason)},"final":${error.final}`
+    case "Overloaded":
+      return error.reason === undefined ? "" : `,"reason":"${error.reason}"`
     case "SessionExpired":
       return `,"session":${JSON.stringify(error.session)},"sequence":${JSON.stringify(error.sequence)}`
     case "OutcomeUnknown":
@@ -165,7 +168,7 @@ const OutcomeUnknownJson = Schema.Struct({
 const SessionExpiredJson = Schema.Struct({ session: Schema.String, sequence: Schema.String })
 const CompactedJson = Schema.Struct({ compactRevision: RevisionText })
 const LeaseErrorJson = Schema.Struct({ lease: LeaseText })
-const OverloadedJson = Schema.Struct({ retryAfterMs: Schema.Int })
+const OverloadedJson = Schema.Struct({ retryAfterMs: Schema.Int, reason: Schema.optionalKey(Schema.String) })
 
 const decodeProblem = Schema.decodeUnknownOption(Schema.fromJsonString(ProblemJson))
 const decodeFields = <S extends Schema.ConstraintDecoder<unknown>>(schema: S, body: unknown) =>
@@ -229,7 +232,9 @@ const makeError = (problem: typeof ProblemJson.Type): ServiceError | undefined =
     }
     case "Overloaded": {
       const fields = decodeFields(OverloadedJson, problem)
-      return fields && new Overloaded({ message, retryAfterMs: fields.retryAfterMs })
+      // A later release may have further reasons.
+      const reason = overloadReasons.find((known) => known === fields?.reason)
+      return fields && new Overloaded({ message, retryAfterMs: fields.retryAfterMs, ...reason && { reason } })
     }
     case "StorageFailed":
       return new StorageFailed({ message, ...(problem.replaceNode === true ? { replaceNode: true } : {}) })

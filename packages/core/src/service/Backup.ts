@@ -12,6 +12,7 @@ import type { LogIndex } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import type { SnapshotUnwritten, StoredSnapshot } from "../ports/StateStore.ts"
 import type { Checked } from "../requests/Checks.ts"
+import { countingRefusal } from "./NodeStatus.ts"
 
 /** The size of each piece, in bytes. */
 const pieceBytes = 64 * 1024
@@ -70,7 +71,8 @@ export const runCopyStep = <A, R>(
 ): Effect.Effect<A, Overloaded | StorageFailed, R> =>
   step.pipe(
     Effect.tapErrorTag("StorageFailed", (error) => Effect.sync(() => node.fail(error))),
-    Effect.catchTag("SnapshotUnwritten", ({ message }) => Effect.fail(new Overloaded({ message, retryAfterMs: 1000 })))
+    Effect.catchTag("SnapshotUnwritten", ({ message }) =>
+      countingRefusal(node, Effect.fail(new Overloaded({ message, reason: "disk", retryAfterMs: 1000 }))))
   )
 
 export const checkRunning = (node: RaftNode): Effect.Effect<void, Shutdown | StorageFailed> =>

@@ -1,5 +1,5 @@
 /** Serves callers: their requests become messages to the role fiber, and settled requests become results. */
-import { Duration, Effect, Exit, Result } from "effect"
+import { Cause, Duration, Effect, Exit, Result } from "effect"
 import type { Done } from "../DirectCalls.ts"
 import type { Consistency } from "../DistKv.ts"
 import {
@@ -17,8 +17,8 @@ import type { Feature } from "../domain/Features.ts"
 import { refusalText } from "../domain/Identity.ts"
 import { maxCommandBytes } from "../domain/LogEntry.ts"
 import { hasFeature } from "../domain/Membership.ts"
-import { shedRetryMs } from "../domain/overload/Backlog.ts"
 import { PacedRefusals } from "../domain/overload/PacedRefusals.ts"
+import { shedRetryMs } from "../domain/overload/Reason.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { isServable, type PendingRead, type ReadSettlement } from "../raft/reads/PendingReads.ts"
@@ -50,6 +50,7 @@ const retryAfterMs = 100
 /** A flood gets thousands of these, so there is only one. */
 const tooLate = new Overloaded({
   message: "calls like this one arrive faster than this node serves them; try again later, or make fewer",
+  reason: "load",
   retryAfterMs: shedRetryMs
 })
 /** One burst can exceed a limit by thousands of calls. Only beyond this many are their refusals delayed. */
@@ -70,13 +71,7 @@ export class Calls {
 
   constructor(node: RaftNode, counters?: CallCounters, share?: Share) {
     this.counters = counters ??
-      {
-        durations: { read: new Durations(), write: new Durations() },
-        proposals: 0,
-        proposalsFailed: 0,
-        reads: 0,
-        overloaded: 0
-      }
+      { durations: { read: new Durations(), write: new Durations() }, proposals: 0, proposalsFailed: 0, reads: 0 }
     this.share = share
     this.turns = new WriteTurns(node)
     this.uploads = new UploadWaits(node)
@@ -167,7 +162,7 @@ export class Calls {
       const exit = settlement._tag === "Applied"
         ? toResult(settlement.outcome, record)
         : Exit.fail(explained(this.node.state, toWriteError(settlement)))
-      if (Exit.isFailure(exit)) this.counters.proposalsFailed++
+      if (Exit.isFailure(exit)) this.countFailure(exit.cause)
       done(exit)
     })
     const write: PendingWrite = pendingWrite(
@@ -293,6 +288,12 @@ export class Calls {
     share.writeBytes += bytes
   }
 
+  private countFailure(cause: Cause.Cause<unknown>): void {
+    this.counters.proposalsFailed++
+    const error = Cause.squash(cause)
+    if (error instanceof Overloaded) this.admission.countRefusal(error)
+  }
+
   private countRead(change: number): void {
     this.admission.reads += change
     if (this.share !== undefined) this.share.reads += change
@@ -300,7 +301,7 @@ export class Calls {
 
   private refuse<E extends ReadError>(error: E, done: Done<never, E>): void {
     if (error._tag !== "Overloaded") return done(Exit.fail(error))
-    this.counters.overloaded++
+    this.admission.countRefusal(error)
     this.refusals.add(() => done(Exit.fail(error)), error === tooLate ? undefined : immediateAtLimit)
   }
 
@@ -316,8 +317,9 @@ export class Calls {
   private refuseIfStarved(timeout: number): Overloaded | null {
     const { admission: { lastWaitMs, writes }, node } = this
     if (!node.state.parts.cpu.isStarved || writes === 0 || lastWaitMs < timeout * starvedWaitShare) return null
-    const message = "this node is short of CPU time, and the write might not end within its timeout; try again later"
-    return new Overloaded({ message, retryAfterMs: Math.ceil(lastWaitMs) })
+    const message = "this node is short of CPU time, and the write might not end within its timeout; " +
+      "try again later, or give it more"
+    return new Overloaded({ message, reason: "cpu", retryAfterMs: Math.ceil(lastWaitMs) })
   }
 
   private refuseRead(stale: boolean, mayUseReserve: boolean): NoLeader | Overloaded | Shutdown | StorageFailed | null {
@@ -341,7 +343,11 @@ export class Calls {
 }
 
 const tooMany = (what: string): Overloaded =>
-  new Overloaded({ message: `this node has too many ${what} in progress; try again later`, retryAfterMs })
+  new Overloaded({
+    message: `this node has too many ${what} in progress; try again later, or make fewer at once`,
+    reason: "limit",
+    retryAfterMs
+  })
 
 const toWriteError = (settlement: Exclude<WriteSettlement, { readonly _tag: "Applied" }>): WriteError =>
   settlement._tag === "Failed"

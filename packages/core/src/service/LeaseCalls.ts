@@ -18,6 +18,7 @@ import type { Calls } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
 import { lookAtLeases } from "./LeaseList.ts"
 import { makeLeaseQuestions } from "./LeaseQuestions.ts"
+import { countingRefusal } from "./NodeStatus.ts"
 import type { ToResult } from "./Writes.ts"
 
 type Leases = DistKv["Service"]["leases"]
@@ -28,13 +29,17 @@ const minTtlTimeouts = 1.5
 export const leastTtl = (node: RaftNode): number => Math.ceil(minTtlTimeouts * node.state.parts.electionTimeout)
 
 export const keepAllAlive = (node: RaftNode, renewals: KeepAliveBatch): DirectCalls["keepAlive"] => (ids, options) =>
-  Effect.flatMap(awaitFeature(node, "leases", checkKeepAlives(ids, options)), (left) => renewals.askAll(ids, left))
+  Effect.flatMap(
+    awaitFeature(node, "leases", checkKeepAlives(ids, options)),
+    (left) => countingRefusal(node, renewals.askAll(ids, left))
+  )
 
 export const tooManyLeases = (owner: string | null): Overloaded =>
   new Overloaded({
     message: `a cluster has at most ${maxLeases} leases` +
       (owner === null ? "" : ", and a credential gets no more once it holds as many as are free") +
       ". Revoke some or wait until they expire; keys can share a lease, or have a ttl of their own",
+    reason: "limit",
     retryAfterMs: 1000
   })
 
@@ -110,7 +115,10 @@ export const makeLeaseCalls = (
     keepAlive: (given, options) => {
       const id = leaseOf(given)
       if (id instanceof InvalidRequest) return Effect.fail(id)
-      return Effect.map(Effect.flatMap(awaitLeases(options), (left) => renewals.ask(id, left)), (ttl) => ({ ttl }))
+      return Effect.map(
+        Effect.flatMap(awaitLeases(options), (left) => countingRefusal(node, renewals.ask(id, left))),
+        (ttl) => ({ ttl })
+      )
     },
     revoke: (given, options) => {
       const id = leaseOf(given)

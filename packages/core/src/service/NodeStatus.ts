@@ -1,6 +1,7 @@
 /** A node's status and metrics, read from its state between two turns. They need no quorum. */
-import type { Effect } from "effect"
+import { Effect } from "effect"
 import type { MemberStatus, NodeMetrics, Readiness, RoleName, Status } from "../DistKv.ts"
+import type { ServiceError } from "../DistKvError.ts"
 import type { StoreMetrics } from "../DistKvStatus.ts"
 import { findMember, needsLink } from "../domain/Membership.ts"
 import type { LogIndex } from "../domain/Position.ts"
@@ -117,8 +118,14 @@ export interface CallCounters {
   proposals: number
   proposalsFailed: number
   reads: number
-  overloaded: number
 }
+
+/** Counts an `Overloaded` that did not pass through `Calls`. */
+export const countingRefusal = <A, E extends ServiceError, R>(
+  { state }: RaftNode,
+  call: Effect.Effect<A, E, R>
+): Effect.Effect<A, E, R> =>
+  Effect.tapError(call, (error) => Effect.sync(() => state.parts.admission.countRefusal(error)))
 
 const readStoreMetrics = ({ applying: { counts }, machine }: NodeState, watches: number): StoreMetrics => ({
   watches,
@@ -150,7 +157,8 @@ export const readMetrics = (
   forwarded: node.counters.forwarded,
   retried: node.counters.retried,
   sessions: node.machine.sessions.count,
-  overloaded: calls.overloaded,
+  overloaded: Object.values(node.parts.admission.refusals).reduce((sum, count) => sum + count),
+  overloadedBy: node.parts.admission.refusals,
   peerMessagesDropped: node.parts.admission.dropped,
   peerWritesRefused: node.parts.admission.shed,
   logCommits: committer.counters.commits,

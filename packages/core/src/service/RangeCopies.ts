@@ -14,6 +14,7 @@ import { owned } from "../requests/Values.ts"
 import { turnWork } from "../store/keys/Work.ts"
 import type { Share } from "./admission/Share.ts"
 import { checkpointWith, checkRunning, readSnapshot, runCopyStep } from "./Backup.ts"
+import { countingRefusal } from "./NodeStatus.ts"
 import { readTimes, withTime } from "./TimeLeft.ts"
 
 /** Reads one page, with the index that was applied then. */
@@ -58,7 +59,7 @@ export const copyPages = Effect.fnUntraced(function*(
   )
   if (typeof first !== "number") return first
   const prepare = Effect.gen(function*() {
-    if (share !== undefined) yield* share.holdCopy(deadline - clock())
+    if (share !== undefined) yield* countingRefusal(node, share.holdCopy(deadline - clock()))
     if (at === null || !machine.isSaved(at)) yield* checkpointWith(node, first, deadline - clock())
   })
   if (at !== null) return yield* copyPast(node, page, at, prepare, readPage)

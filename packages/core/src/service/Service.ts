@@ -49,6 +49,7 @@ const makeNodeCalls = (
   ...others,
   nestedTxn: makeNestedCall(node, calls),
   holdsWrites: () => !calls.turns.isIdle,
+  countRefusal: (reason) => void node.state.parts.admission.refusals[reason]++,
   readLevel: () => levelOf(node.state.machine.membership),
   instantReads: makeInstantReads(node, makeDirectGet(node, calls)),
   get: makeDirectGet(node, calls),

@@ -4,7 +4,7 @@
  */
 import { Effect } from "effect"
 import { DeadlineExceeded, type Overloaded } from "../DistKvError.ts"
-import { shedRetryMs } from "../domain/overload/Backlog.ts"
+import { isShedRefusal, shedRetryMs } from "../domain/overload/Reason.ts"
 import type { Deadline } from "./Deadline.ts"
 
 /** With less of its timeout left, a call is not repeated, since a commit might end with an unknown outcome. */
@@ -16,7 +16,7 @@ const late = new DeadlineExceeded({
   message: "the store was overloaded until the timeout of the transaction; nothing was changed"
 })
 
-/** Refusals at a limit, which advise another pause, reach the caller unless they come at the deadline. */
+/** Refusals for another reason reach the caller unless they come at the deadline. */
 export const repeatIfShed = <A, E extends { readonly _tag: string }>(
   deadline: Deadline,
   call: () => Effect.Effect<A, E>,
@@ -24,7 +24,7 @@ export const repeatIfShed = <A, E extends { readonly _tag: string }>(
 ): Effect.Effect<A, E | DeadlineExceeded> =>
   Effect.catch(call(), (error): Effect.Effect<A, E | DeadlineExceeded> => {
     const leftMs = Math.max(0, deadline.left())
-    if (!isOverloaded(error) || (error.retryAfterMs !== shedRetryMs && leftMs > 0)) return Effect.fail(error)
+    if (!isOverloaded(error) || (!isShedRefusal(error) && leftMs > 0)) return Effect.fail(error)
     beforePause?.()
     const pauseMs = Math.min(shedRetryMs, leftMs / 2)
     return leftMs - pauseMs < minLeftShare * deadline.totalMs

@@ -43,6 +43,7 @@ describe("an error", () => {
     new CompareFailed({ current: someEntry, revision: 9 as Revision }),
     new CompareFailed({ current: null, revision: 9 as Revision }),
     new Overloaded({ message: "full", retryAfterMs: 20 }),
+    new Overloaded({ message: "full", reason: "disk", retryAfterMs: 20 }),
     new OutcomeUnknown({ message: "lost" }),
     new OutcomeUnknown({ message: "lost", session: "4", sequence: "5" }),
     new StorageFailed({ message: "disk" }),

@@ -1,17 +1,25 @@
 /** A transaction whose calls are shed. */
-import { DistKv, Overloaded } from "@distkv/core"
+import { DistKv, Overloaded, type OverloadReason } from "@distkv/core"
 import { tagOf } from "@distkv/simulator/internal/calls"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { shedRetryMs } from "../../src/domain/overload/Backlog.ts"
 import { calls, Load } from "../simulation/overload/Load.ts"
 
+interface Refusal {
+  readonly reason?: OverloadReason
+  readonly retryAfterMs: number
+}
+
 /** The store refuses the first `count` calls of this name. */
-const startRefusing = (name: "getMany" | "txn", count: number, retryAfterMs = shedRetryMs) => {
+const startRefusing = (
+  name: "getMany" | "txn",
+  count: number,
+  fields: Refusal = { reason: "load", retryAfterMs: 2000 }
+) => {
   const load = new Load(1, 1)
   const { cluster, nodes: [id] } = load
   const kv = cluster.call(id!, Effect.service(DistKv))
-  const refusal = Effect.fail(new Overloaded({ message: "refused", retryAfterMs }))
+  const refusal = Effect.fail(new Overloaded({ message: "refused", ...fields }))
   const send = kv[name] as (...args: Array<unknown>) => unknown
   const store = { ...kv, [name]: (...args: Array<unknown>) => count-- > 0 ? refusal : send(...args) }
   const fork = () => cluster.fork(id!, Effect.provideService(calls.transaction(1, 5000), DistKv, store))
@@ -45,9 +53,22 @@ it("a rival commits while a shed commit waits", () => {
   assert.deepStrictEqual([...fibers.map((one) => tagOf(one.pollUnsafe()!)), load.readSold()], ["success", "success", 2])
 })
 
-it("a refusal at a limit reaches the caller at once", () => {
-  const { cluster, fork } = startRefusing("txn", 1, 100)
+// fails-with: slow-disk-passes-for-shedding
+it.each<Refusal>([{ reason: "limit", retryAfterMs: 100 }, { reason: "disk", retryAfterMs: 2000 }, {
+  retryAfterMs: 100
+}])(
+  "a refusal for another reason reaches the caller at once (%o)",
+  (fields) => {
+    const { cluster, fork } = startRefusing("txn", 1, fields)
+    const fiber = fork()
+    cluster.run(500)
+    assert.strictEqual(tagOf(fiber.pollUnsafe()!), "Overloaded")
+  }
+)
+
+it("a call that a node of 0.8.0 has shed is repeated too", () => {
+  const { cluster, fork } = startRefusing("txn", 1, { retryAfterMs: 2000 })
   const fiber = fork()
-  cluster.run(500)
-  assert.strictEqual(tagOf(fiber.pollUnsafe()!), "Overloaded")
+  cluster.run(5000)
+  assert.strictEqual(tagOf(fiber.pollUnsafe()!), "success")
 })

@@ -1,4 +1,5 @@
 /** The members of a cluster, and the reports of a node. `docs/operations/monitoring.md` explains the reports. */
+import type { OverloadReason } from "./DistKvError.ts"
 import type { Abortable, CallOptions } from "./Keys.ts"
 
 /** A member of a cluster. */
@@ -164,7 +165,10 @@ export interface NodeMetrics {
   readonly forwarded: number
   readonly retried: number
   readonly sessions: number
+  /** The calls at this node that got `Overloaded`. */
   readonly overloaded: number
+  /** The same by the error's `reason`. Absent if a remote node runs 0.8.0 or older. */
+  readonly overloadedBy?: Readonly<Record<OverloadReason | "unknown", number>> | undefined
   readonly peerMessagesDropped: number
   readonly peerWritesRefused: number
   readonly logCommits: number

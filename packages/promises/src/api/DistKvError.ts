@@ -1,6 +1,9 @@
 /** The error of all calls. */
 import type { Entry } from "./Keys.ts"
 
+/** What was short when a call got `Overloaded`. The reference of errors has the remedy for each. */
+export type OverloadReason = "load" | "cpu" | "disk" | "memory" | "follower" | "takeover" | "limit" | "quota"
+
 /** The codes of errors, each with its own fields. */
 export type ErrorFields =
   | {
@@ -36,7 +39,7 @@ export type ErrorFields =
   | { readonly code: "LeaseExists" | "LeaseNotFound"; readonly lease: number }
   | { readonly code: "MembershipRejected"; readonly reason: string; readonly final: boolean }
   | { readonly code: "OutcomeUnknown"; readonly session?: string; readonly sequence?: string }
-  | { readonly code: "Overloaded"; readonly retryAfterMs: number }
+  | { readonly code: "Overloaded"; readonly retryAfterMs: number; readonly reason?: OverloadReason }
   | { readonly code: "SessionExpired"; readonly session: string; readonly sequence: string }
   | { readonly code: "StorageFailed"; readonly replaceNode?: boolean }
 

@@ -3,6 +3,7 @@ import { findBackupTrouble } from "./Backup.ts"
 import { advice, bad, type Finding, warn } from "./Finding.ts"
 import { duration, plural, size } from "./Format.ts"
 import { healthOf } from "./Health.ts"
+import { describeOverload } from "./Overload.ts"
 import { findOtherProblem } from "./Redis.ts"
 import { findCriticalZones, findOtherClusters, findWait, keepsVoters } from "./Replicas.ts"
 import { type Terms, termsFor } from "./Terms.ts"
@@ -137,12 +138,7 @@ function* ofCounters(
   if (last.disagreements > 0) {
     yield bad("The members' states have differed", "Check the memory and disks of all nodes, and read their logs.")
   }
-  if (last.overloaded > first.overloaded) {
-    yield warn(
-      `${id} refused calls because it was overloaded`,
-      "Spread clients over all nodes, or send fewer calls at once."
-    )
-  }
+  if (last.overloaded > first.overloaded) yield warn(...describeOverload(id, first, last))
   if (last.snapshotsFailed > first.snapshotsFailed) {
     yield warn(`A snapshot failed on ${id}`, "Its log says why. A snapshot needs free space of twice its size.")
   }

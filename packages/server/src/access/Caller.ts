@@ -87,7 +87,7 @@ export class Caller {
   refusal(needed: AccessRole): InvalidRequest | Overloaded | null {
     const retryAfterMs = this.#rate?.take(performance.now()) ?? 0
     if (retryAfterMs === 0) return denyRole(this.rights, needed)
-    const message = `${this.rights.name} may send ${this.#rate?.perSecond} requests per second to this node`
-    return new Overloaded({ message, retryAfterMs })
+    const message = `${this.rights.name} may send ${this.#rate?.perSecond} requests per second to this node; send fewer`
+    return new Overloaded({ message, reason: "quota", retryAfterMs })
   }
 }

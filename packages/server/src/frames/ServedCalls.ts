@@ -3,6 +3,7 @@ import { type Call, codeOf, defect, findLoadGroup, type ReceivedCall, type Reque
 import { InvalidRequest, Overloaded, type ReadOptions, type ServiceError, Shutdown } from "@distkv/core"
 import { type Cancel, maxCallMs, type Need, Requests } from "@distkv/core/internal"
 import { Cause, Effect, Exit, Option, type Tracer } from "effect"
+import { countQuotaRefusal } from "../access/admission/Refusals.ts"
 import { Ticket } from "../access/admission/Ticket.ts"
 import type { Caller } from "../access/Caller.ts"
 import { parseTraceparent, putUnder } from "../CallerSpans.ts"
@@ -43,6 +44,7 @@ const harmlessWaitMs = 500
 
 const waitedTooLong = new Overloaded({
   message: "the call has used up its timeout behind others of its connection; try again later, or make fewer calls",
+  reason: "limit",
   retryAfterMs: 500
 })
 
@@ -253,6 +255,9 @@ export class ServedCalls {
   }
 
   #fail(served: Served, error: ServiceError): void {
+    const { backend } = this.#context.serving
+    if (error === waitedTooLong) backend.countRefusal("limit")
+    else countQuotaRefusal(backend, error)
     this.#replies.fail(served.id, error)
     this.#finish(served, codeOf(error))
   }

@@ -123,6 +123,12 @@ describe("the dashboard's model", () => {
     assert.isEmpty(findingsOf(cluster(), [sample({ [name]: 9 }), sample({ [name]: 9 })]))
   })
 
+  it("names the commonest reason of the recent refusals", () => {
+    const before = sample({ overloaded: 100, overloadedBy: { cpu: 100, disk: 0 } })
+    const after = sample({ overloaded: 110, overloadedBy: { cpu: 103, disk: 7 } })
+    assert.match(findingsOf(cluster(), [before, after])[0]!.title, /refused calls because a disk did not keep up$/)
+  })
+
   it("reports each event once", () => {
     const finder = new EventFinder()
     const down = cluster({ healthy: false, connected: false })

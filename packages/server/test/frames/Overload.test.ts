@@ -11,13 +11,16 @@ const patient = { timeout: 60_000 }
 
 // fails-with: frames-have-no-reserve
 it.live("a credential whose share is used up still renews and revokes its lease", () =>
-  onFrames(function*({ connect, gate }) {
+  onFrames(function*({ connect, gate, kv: store }) {
     const { kv } = yield* connect()
     const { id } = yield* kv.leases.grant({ ttl: "1h" }, patient)
     const flood = new Ticket((gate.identify({}, undefined) as Caller).account)
     while (flood.take("lightCalls", 1) === null) continue
     const calls = [kv.set("k", "v", patient), kv.leases.keepAlive(id, patient), kv.leases.revoke(id, patient)]
     assert.deepStrictEqual(yield* Effect.all(calls.map(findOutcome)), ["Overloaded", "ok", "ok"])
+    assert.deepInclude(yield* Effect.flip(kv.get("k")), { reason: "quota" })
+    const { overloaded, overloadedBy } = yield* store.metrics
+    assert.deepStrictEqual([overloaded, overloadedBy?.quota], [2, 2])
   }))
 
 // fails-with: begins-calls-after-their-timeout

@@ -31,9 +31,6 @@ const latencyFactor = 2
 /** It lasts for this long after a refusal, which outlasts the delay of `PacedRefusals`. */
 const sheddingMs = 1500
 
-/** The pause for a call that was shed. Locks and jobs retry by themselves, so a short one would multiply the load. */
-export const shedRetryMs = 2000
-
 export class Backlog {
   readonly #waitShare: number
   readonly #latency: BaseLatency

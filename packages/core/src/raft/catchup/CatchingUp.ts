@@ -79,7 +79,10 @@ export class CatchingUp {
       if (write.isInDoubt || waitMs <= Math.min(maxWaitMs, (write.deadline - now) / 2)) ahead += write.record.length
       else {
         const message = `writes are slowed until ${follower} has caught up, and too many are waiting; try again later`
-        writes.refuse(write, new Overloaded({ message, retryAfterMs: Math.ceil(Math.min(waitMs, maxWaitMs) / 2) }))
+        writes.refuse(
+          write,
+          new Overloaded({ message, reason: "follower", retryAfterMs: Math.ceil(Math.min(waitMs, maxWaitMs) / 2) })
+        )
       }
     }
   }

@@ -99,7 +99,7 @@ export class DiskPacing {
     const message = `${whose} not keep up with the writes; try again later, write less, or use disks with more IOPS`
     for (const write of writes.waiting) {
       if (write.phase !== "Parked" || write.isInDoubt || write.deadline - now > marginMs) continue
-      writes.refuse(write, new Overloaded({ message, retryAfterMs }))
+      writes.refuse(write, new Overloaded({ message, reason: "disk", retryAfterMs }))
     }
   }
 }

@@ -27,10 +27,10 @@ import { HistoryCutter } from "./HistoryCutter.ts"
 
 /** Why a leader is overloaded. */
 const causes = {
-  callers: "too many were forwarded at once",
-  log: "the voters' disks or links do not keep up",
-  applying: "its CPU does not keep up",
-  checkpoints: "its disk does not keep up with the checkpoints"
+  callers: ["limit", "too many were forwarded at once", "make fewer calls at once"],
+  log: ["limit", "the voters' disks or links do not keep up", "write less at once"],
+  applying: ["cpu", "its CPU does not keep up", "give it more CPU time"],
+  checkpoints: ["disk", "its disk does not keep up with the checkpoints", "give it a faster disk or more space"]
 } as const
 
 export class LeaderLog {
@@ -130,7 +130,7 @@ export class LeaderLog {
     if (awaitsLostLeases(machine) && (ttl > 0 || findAttachedLeases(decodeCommand(write.record)).length > 0)) {
       const message = "this cluster has taken over from one that may have granted locks and leases, and grants none " +
         "until those are over; try again later"
-      writes.refuse(write, new Overloaded({ message, retryAfterMs: 500 }))
+      writes.refuse(write, new Overloaded({ message, reason: "takeover", retryAfterMs: 500 }))
       return false
     }
     if (permit.allowsLease(ttl) && mayServe(this.node)) return true
@@ -139,9 +139,9 @@ export class LeaderLog {
   }
 
   /** Refuses a write because the leader is overloaded. */
-  refuse(write: PendingWrite, cause: string = causes.callers): void {
-    const message = `the leader has too many writes in progress, because ${cause}; try again later`
-    this.node.writes.refuse(write, new Overloaded({ message, retryAfterMs: 100 }))
+  refuse(write: PendingWrite, [reason, cause, remedy]: (typeof causes)[keyof typeof causes] = causes.callers): void {
+    const message = `the leader has too many writes in progress, because ${cause}; try again later, or ${remedy}`
+    this.node.writes.refuse(write, new Overloaded({ message, reason, retryAfterMs: 100 }))
   }
 
   /** Shows new entries to the observer. */

@@ -1,5 +1,5 @@
 /** What a node knows of the versions of its peers, and what it refuses because one of them is too old. */
-import { MembershipRejected } from "../../DistKvError.ts"
+import { type DistKvError, MembershipRejected, Overloaded } from "../../DistKvError.ts"
 import { feature, missingFeatures } from "../../domain/Features.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import { levelOf } from "../../domain/Membership.ts"
@@ -16,6 +16,12 @@ export const findLevel = ({ parts: { transport }, reportedLevels }: NodeState, i
 /** True if a leader cannot be sure that this member reads its cluster's formats. Some transports tell nothing. */
 export const mayLackLevel = (node: NodeState, id: NodeId): boolean =>
   node.parts.transport.features(id) !== null && (findLevel(node, id) ?? 1) < levelOf(node.membership)
+
+/** The error in a form that the peer can read. Below level 5, a `reason` would make the message malformed. */
+export const toReadableError = (node: NodeState, id: NodeId, error: DistKvError): DistKvError =>
+  error._tag === "Overloaded" && (findLevel(node, id) ?? 1) < 5
+    ? new Overloaded({ message: error.message, retryAfterMs: error.retryAfterMs })
+    : error
 
 const knowsCommand = (transport: OpenTransport, id: NodeId, { _tag }: AdminCommand): boolean => {
   const has = (bit: number): boolean => ((transport.features(id) ?? 0) & bit) !== 0

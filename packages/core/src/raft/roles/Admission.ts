@@ -7,8 +7,10 @@
  * cluster together (votes, heartbeats, acknowledgements) are accepted up to a second bound, on their number. All
  * dropped messages are counted.
  */
+import type { ServiceError } from "../../DistKvError.ts"
 import type { Limits } from "../../DistKvSettings.ts"
 import type { NodeId } from "../../domain/Identity.ts"
+import { makeOverloadCounts, type OverloadCounts } from "../../domain/overload/Reason.ts"
 import type { Envelope, PeerMessage } from "../../domain/PeerMessage.ts"
 import type { NodeMessage } from "./NodeMessage.ts"
 
@@ -40,6 +42,8 @@ export class Admission {
   /** Peers' messages that were dropped, and their writes that were refused, before they entered the inbox. */
   dropped = 0
   shed = 0
+  /** The calls of this node's callers that got `Overloaded`, wherever they were refused. */
+  readonly refusals: Record<keyof OverloadCounts, number> = makeOverloadCounts()
   readonly limits: Limits
   /** For the calls that keep or end leases. They wait in the same queue, so they overtake nothing. */
   readonly limitsWithReserve: Limits
@@ -69,6 +73,11 @@ export class Admission {
 
   get takesChange(): boolean {
     return this.changes < changesMost
+  }
+
+  /** Counts the error if it is `Overloaded`. */
+  countRefusal(error: ServiceError): void {
+    if (error._tag === "Overloaded") this.refusals[error.reason ?? "unknown"]++
   }
 
   /** All messages in the inbox are being read. */

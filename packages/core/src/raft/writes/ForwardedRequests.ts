@@ -5,7 +5,7 @@
 import { NoLeader, Overloaded } from "../../DistKvError.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { AdminResult, Envelope, PeerMessageOf } from "../../domain/PeerMessage.ts"
-import { refuseOlderJoiner, refuseUnknownCommand } from "../membership/OlderPeers.ts"
+import { refuseOlderJoiner, refuseUnknownCommand, toReadableError } from "../membership/OlderPeers.ts"
 import type { Administer, NodeMessage } from "../roles/NodeMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { deadlineOfPeer, distrust, forwardParked, maxHops, refuseForward, takeForwardReply } from "./Forwarding.ts"
@@ -132,7 +132,8 @@ export const peerRequest = (
 ): Administer | null => {
   const { from } = envelope
   const done = (result: AdminResult) => {
-    node.send(from, { _tag: "AdminReply", id: request.id, result })
+    const readable = result._tag === "Failed" ? { ...result, error: toReadableError(node, from, result.error) } : result
+    node.send(from, { _tag: "AdminReply", id: request.id, result: readable })
     node.parts.transport.flush()
   }
   const { command } = request
@@ -155,8 +156,10 @@ export const counted = ({ parts: { admission } }: NodeState, request: Administer
   if (!admission.takesChange) {
     const error = new Overloaded({
       message: "too many membership changes are in progress; try again later",
+      reason: "limit",
       retryAfterMs: 1000
     })
+    admission.refusals.limit++
     request.done({ _tag: "Failed", error })
     return null
   }

@@ -19,6 +19,7 @@ import { isMemberSession, type SessionId } from "../../domain/Position.ts"
 import { sessionOf, unstamped } from "../../formats/RecordCodec.ts"
 import { kindOf, putSession } from "../../formats/RecordHeader.ts"
 import { encodeCommand, flawOfLevel, forwardedCommand, missingFeature } from "../../store/Commands.ts"
+import { toReadableError } from "../membership/OlderPeers.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { mayListen } from "../roles/PeerRules.ts"
 import { type PendingWrite, pendingWrite } from "./PendingWrite.ts"
@@ -190,10 +191,8 @@ export const refuseShed = (node: NodeState, envelope: Envelope): void => {
   if (!node.forwardFilter.hasSeenAllOf(message.leaderTerm)) return refuseForward(node, from, message)
   if (!node.forwardFilter.accept(from, message.run, message.id)) return
   node.forwardFilter.refuse(from, message.run, message.id)
-  const error = new Overloaded({
-    message: `${node.id} has too many unprocessed writes from ${from}`,
-    retryAfterMs: 100
-  })
+  const text = `${node.id} has too many unprocessed writes from ${from}; try again later, or write less at once`
+  const error = toReadableError(node, from, new Overloaded({ message: text, reason: "limit", retryAfterMs: 100 }))
   node.send(from, { _tag: "ForwardReply", id: message.id, result: { _tag: "Refused", error } })
 }
 
@@ -241,7 +240,7 @@ export const forwardedWrite = (
       const result = settlement._tag === "Failed"
         ? settlement.error._tag === "OutcomeUnknown"
           ? { _tag: "Unknown" as const }
-          : { _tag: "Refused" as const, error: settlement.error }
+          : { _tag: "Refused" as const, error: toReadableError(node, from, settlement.error) }
         : settlement
       // Without an entry, as for an empty claim, the sender can only repeat the write if this reply is lost.
       const isUnlogged = result._tag === "Applied" && !write.hasEntry && write.attempts === 0

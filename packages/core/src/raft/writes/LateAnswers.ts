@@ -72,9 +72,9 @@ export const refuseLate = (node: NodeState): void => {
     const wait = answerMs * (ahead / parts.limits.inflightBytes + 2)
     if (write.isInDoubt || wait <= write.deadline - now) ahead += write.record.length
     else {
-      const message =
-        "the leader, or the connection to it, is too slow for the writes that are waiting here; try again later"
-      writes.refuse(write, new Overloaded({ message, retryAfterMs: Math.ceil(wait) }))
+      const message = "the leader, or the connection to it, is too slow for the writes that are waiting here; " +
+        "try again later, or write less"
+      writes.refuse(write, new Overloaded({ message, reason: "follower", retryAfterMs: Math.ceil(wait) }))
     }
   }
 }

@@ -89,7 +89,7 @@ export class MemoryPacing {
       `${Math.ceil(machine.checkpointMemoryBound / MiB)} MiB; try again later, or give it more memory or a faster disk`
     for (const write of writes.waiting) {
       if (write.phase !== "Parked" || write.isInDoubt || write.deadline > latest) continue
-      writes.refuse(write, new Overloaded({ message, retryAfterMs }))
+      writes.refuse(write, new Overloaded({ message, reason: "memory", retryAfterMs }))
     }
   }
 }

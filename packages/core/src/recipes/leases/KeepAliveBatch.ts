@@ -221,7 +221,11 @@ const isFinal = ({ _tag }: ReadError): boolean =>
   _tag === "InvalidRequest" || _tag === "Shutdown" || _tag === "StorageFailed"
 
 const tooMany = (): Overloaded =>
-  new Overloaded({ message: "too many leases are waiting for the leader; try again later", retryAfterMs: 1000 })
+  new Overloaded({
+    message: "too many leases are waiting for the leader; try again later, or use fewer",
+    reason: "limit",
+    retryAfterMs: 1000
+  })
 
 /** The error if the leader has not answered in time. */
 export const unanswered = (): DeadlineExceeded =>

@@ -5,8 +5,9 @@
 import { Effect, Exit } from "effect"
 import { Overloaded, type ServiceError } from "../../DistKvError.ts"
 import { monotonicMs } from "../../domain/Milliseconds.ts"
-import { Backlog, shedRetryMs } from "../../domain/overload/Backlog.ts"
+import { Backlog } from "../../domain/overload/Backlog.ts"
 import { delayRefusals } from "../../domain/overload/PacedRefusals.ts"
+import { shedRetryMs } from "../../domain/overload/Reason.ts"
 import { maxCallMs } from "../../domain/PeerMessage.ts"
 import type { Terms } from "../Arguments.ts"
 import { awaitDecision, type Entrant, EntryWindow, minTimeoutMs } from "./EntryWindow.ts"
@@ -29,6 +30,7 @@ type Limits = Pick<Terms, "timeout" | "wait">
 const tooMany = Effect.fail(
   new Overloaded({
     message: "this process asks for locks faster than they are served; try again later, or take fewer",
+    reason: "load",
     retryAfterMs: shedRetryMs
   })
 )

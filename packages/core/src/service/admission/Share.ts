@@ -15,6 +15,7 @@ export const maxCopiesOfShare = 24
 const tooManyCopies = () =>
   new Overloaded({
     message: `this caller is already reading ${maxCopiesOfShare} ranges of more than one page; try again later`,
+    reason: "limit",
     retryAfterMs: 1000
   })
 

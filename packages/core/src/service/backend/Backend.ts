@@ -6,8 +6,10 @@
  * what only the node can do for a restricted caller: granting and listing its leases, and opening its sessions.
  */
 import { type Effect, Exit } from "effect"
+import { constVoid } from "effect/Function"
 import type { NodeSummary } from "../../DirectCalls.ts"
 import type { DeleteOptions, DistKv, SetOptions } from "../../DistKv.ts"
+import type { OverloadReason } from "../../domain/overload/Reason.ts"
 import type { Rights } from "../../domain/Rights.ts"
 import { isAttaching } from "../../requests/AttachChecks.ts"
 import { type Access, accessOf } from "../access/Access.ts"
@@ -34,6 +36,8 @@ export interface Backend extends Callbacks, ServerCalls {
   readonly nextChange: () => Effect.Effect<void>
   /** How long the node's calls have taken. Undefined for a service that is not a node's own. */
   readonly durations: CallDurations | undefined
+  /** Adds a refusal of the server to the node's metrics. Without a node's own service, nothing is counted. */
+  readonly countRefusal: (reason: OverloadReason) => void
   /** The shortest time to live of a lease. 0 if the service has no node. */
   readonly leastTtlMs: number
   /** The cluster's tokens. Undefined if the service has no node, and in a restricted backend. */
@@ -57,7 +61,14 @@ export const backendFor = (given: Service, run: Run): Backend => {
   return assemble(
     kv,
     run,
-    { summary, compactRevision, nextChange, leastTtlMs, durations: own?.durations },
+    {
+      summary,
+      compactRevision,
+      countRefusal: own?.countRefusal ?? constVoid,
+      nextChange,
+      leastTtlMs,
+      durations: own?.durations
+    },
     serverCalls(kv).keepAlive
   )
 }
@@ -83,7 +94,7 @@ export const followCalls = (kv: Service, run: Run): Pick<Backend, "get" | "set">
 const assemble = (
   kv: Service,
   run: Run,
-  view: Pick<Backend, "summary" | "compactRevision" | "nextChange" | "leastTtlMs" | "durations">,
+  view: Pick<Backend, "summary" | "compactRevision" | "countRefusal" | "nextChange" | "leastTtlMs" | "durations">,
   keepAlive: Backend["keepAlive"]
 ): Backend => {
   const own = findNodeCalls(kv)

@@ -3,6 +3,7 @@ import type { Effect, Scope } from "effect"
 import type { DirectCalls } from "../../DirectCalls.ts"
 import type { DistKv, EntriesOptions, Status } from "../../DistKv.ts"
 import type { Compacted, ReadError, Shutdown } from "../../DistKvError.ts"
+import type { OverloadReason } from "../../domain/overload/Reason.ts"
 import { addExpectClose } from "../../ExpectClose.ts"
 import type { CallDurations } from "../Durations.ts"
 import type { NestedCall } from "../NestedTxns.ts"
@@ -28,6 +29,8 @@ export interface NodeCalls extends DirectCalls, ServerCalls {
   readonly instantReads?: InstantReads
   /** See `Backend`. A restricted service has none. */
   readonly compactRevision?: () => number
+  /** See `Backend`. A restricted service has none. */
+  readonly countRefusal?: (reason: OverloadReason) => void
   /** See `Backend`. A restricted service has none. */
   readonly durations?: CallDurations
   /** Makes the same service for one credential, which gets only a share of the node's queues (`Share.ts`). */

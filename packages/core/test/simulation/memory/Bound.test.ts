@@ -98,7 +98,7 @@ it("a small write stays behind the waiting revocation of its lease", () => {
 // fails-with: release-waits-for-a-checkpoint
 it("a release waits for no checkpoint if no write does", () => {
   const cluster = slowCheckpoints(startStore(1, () => bound), 2000)
-  for (let batch = 0; batch < 8; batch++) cluster.call("n1", setBatch(batch))
+  for (let batch = 0; tagOf(cluster.exit("n1", setBatch(batch, 300))) === "success"; batch++) assert.isBelow(batch, 50)
   const began = cluster.now
   cluster.call("n1", Effect.flatMap(DistKv, (kv) => kv.withLock("orders")(Effect.void)))
   assert.isBelow(cluster.now - began, 100)

@@ -46,7 +46,7 @@ export class Account {
     let refusal = this.#refusals.get(pool)
     if (refusal === undefined) {
       const message = `this node has too many ${pool.what} for ${this.name}; try again later, or at another node`
-      this.#refusals.set(pool, refusal = new Overloaded({ message, retryAfterMs: 1000 }))
+      this.#refusals.set(pool, refusal = new Overloaded({ message, reason: "quota", retryAfterMs: 1000 }))
     }
     return refusal
   }

@@ -2,6 +2,7 @@
 import { Shutdown } from "@distkv/core"
 import type { Backend, Cancel, Run } from "@distkv/core/internal"
 import { Cause, Effect, Exit, Option, type Scope, Stream, type Tracer } from "effect"
+import { countQuotaRefusal } from "../../access/admission/Refusals.ts"
 import { Ticket } from "../../access/admission/Ticket.ts"
 import { Caller } from "../../access/Caller.ts"
 import { findCertificate } from "../../access/ClientCertificate.ts"
@@ -146,6 +147,7 @@ export abstract class ServedCall implements Call<MessageName> {
   }
 
   fail(failure: Failure): void {
+    countQuotaRefusal(this.node.backend, failure)
     let status = toStatus(failure)
     if (status === statuses.invalidToken && !(this.identified instanceof Caller)) {
       status = refuseStranger(this.#arrival)

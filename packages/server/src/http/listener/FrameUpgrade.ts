@@ -37,10 +37,14 @@ const findLimits = ({ maxValueBytes, writeTimeoutMs }: Shared, server: Server): 
   pauseMs: 600_000
 })
 
-const noRoom = new Overloaded({ message: "this node has too many connections; try another node", retryAfterMs: 1000 })
+const noRoom = new Overloaded({
+  message: "this node has too many connections; try another node",
+  reason: "quota",
+  retryAfterMs: 1000
+})
 
 const admit = Effect.fnUntraced(function*(
-  { browserGuard, connections, gate }: Shared,
+  { backend, browserGuard, connections, gate }: Shared,
   request: IncomingMessage,
   token: string
 ): Effect.fn.Return<Caller, ServiceError> {
@@ -59,7 +63,9 @@ const admit = Effect.fnUntraced(function*(
   if (!(identified instanceof Caller)) return yield* identified
   const foreign = browserGuard.refusal(request, null, "call", identified.via)
   if (foreign !== undefined) return yield* foreign
-  return connections.claim(request.socket, identified.account) ? identified : yield* noRoom
+  if (connections.claim(request.socket, identified.account)) return identified
+  backend.countRefusal("quota")
+  return yield* noRoom
 })
 
 /** `ws` keeps a message until it is complete, and would answer pings even if the client reads nothing. */

@@ -263,7 +263,9 @@ const admission = (out: Exposition, node: NodeMetrics): void => {
   out.counter("forwarded_total", "Calls forwarded to the leader.", node.forwarded)
   out.counter("forwarded_retries_total", "Forwarded writes that were sent again.", node.retried)
   out.gauge("sessions", "Open sessions.", node.sessions)
-  out.counter("overload_rejections_total", "Calls refused because a queue was full.", node.overloaded)
+  out.counter("overload_rejections_total", "Calls that got Overloaded.", node.overloaded)
+  const reasons = Object.entries(node.overloadedBy ?? {})
+  out.labelled("overload_reasons_total", "counter", "Calls that got Overloaded, by what was short.", "reason", reasons)
   out.counter(
     "inbox_dropped_total",
     "Messages from peers that were dropped because the inbox was full.",

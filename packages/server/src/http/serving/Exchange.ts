@@ -7,6 +7,7 @@ import { type KeyNotFound, type Overloaded, type ServiceError, Shutdown, type Un
 import { type Backend, type Cancel, type Done, inFiber, type Run } from "@distkv/core/internal"
 import { Cause, Effect, Exit, Option, Result } from "effect"
 import type { IncomingMessage, ServerResponse } from "node:http"
+import { countQuotaRefusal } from "../../access/admission/Refusals.ts"
 import { Ticket } from "../../access/admission/Ticket.ts"
 import { type Answer, problemAnswer, writeAnswer } from "../protocol/Answer.ts"
 import { hangUp, limitWriting } from "../protocol/HangUp.ts"
@@ -180,6 +181,7 @@ export class Exchange implements Letter {
   }
 
   fail(error: ServiceError, status?: number, more: HeaderLines = ""): void {
+    countQuotaRefusal(this.serving.backend, error)
     const headers = more + describeOverride(this.request) + this.shared.view.failureHeaders(error)
     const all = error._tag === "KeyNotFound" ? headers + this.#ofAbsent(error) : headers
     this.send(problemAnswer(problemOf(error, status), all, this.request), codeOf(error))

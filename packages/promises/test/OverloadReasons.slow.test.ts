@@ -1,0 +1,25 @@
+/** A refusal has its reason in the error and in the metrics, on every kind of store. */
+import { assert, it } from "vitest"
+import { isDistKvError } from "../src/index.ts"
+import { forEachKind } from "./Kinds.ts"
+
+forEachKind(
+  (store) =>
+    it("a burst beyond a limit is refused with that reason", { timeout: 120_000 }, async () => {
+      const kv = store()
+      await kv.set("warm", "up", { timeout: "1m" })
+      const ends = await Promise.allSettled(
+        Array.from({ length: 200 }, (_, i) => kv.set(`k${i}`, "v", { timeout: "1m" }))
+      )
+      const reasons = ends.flatMap((end) =>
+        end.status === "fulfilled" ? [] : isDistKvError(end.reason, "Overloaded") && end.reason.reason
+      )
+      assert.deepStrictEqual([...new Set(reasons)], ["limit"])
+      const { overloaded, overloadedBy } = await kv.metrics()
+      assert.deepStrictEqual([overloaded, overloadedBy?.limit], [reasons.length, reasons.length])
+      const text = await kv.metrics({ format: "prometheus" })
+      assert.include(text, `distkv_overload_reasons_total{reason="limit"} ${reasons.length}\n`)
+    }),
+  undefined,
+  { settings: { limits: { pendingWrites: 2 } } }
+)

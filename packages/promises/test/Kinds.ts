@@ -6,13 +6,18 @@ import { afterAll, beforeAll, describe } from "vitest"
 import { connect, type DistKv, open, type OpenOptions, type StartOptions } from "../src/index.ts"
 import { User } from "./sharing/User.ts"
 
-/** Declares the tests once for each kind. They share its store, so each needs keys of its own. */
+const kindsOnDisk = ["disk", "thread", "frames", "HTTP", "shared", "attached"]
+
+/**
+ * Declares the tests once for each kind. They share its store, so each needs keys of its own. A store in memory takes
+ * no `nodeOptions`, and is left out with them.
+ */
 export const forEachKind = (
   declare: (store: () => DistKv) => void,
   logs: Pick<StartOptions, "log" | "logLevel"> = { logLevel: "none" },
-  nodeOptions: Pick<OpenOptions, "settings"> = {}
+  nodeOptions?: Pick<OpenOptions, "settings">
 ): void =>
-  describe.each(["memory", "disk", "thread", "frames", "HTTP", "shared", "attached"])("%s", (kind) => {
+  describe.each(nodeOptions ? kindsOnDisk : ["memory", ...kindsOnDisk])("%s", (kind) => {
     const stores: Array<DistKv> = []
     let dataDir = ""
     let owner: User | undefined

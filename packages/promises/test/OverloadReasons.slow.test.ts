@@ -1,7 +1,10 @@
 /** A refusal has its reason in the error and in the metrics, on every kind of store. */
 import { assert, it } from "vitest"
-import { isDistKvError } from "../src/index.ts"
+import { DistKvError } from "../src/index.ts"
 import { forEachKind } from "./Kinds.ts"
+
+const toReason = (error: unknown): unknown =>
+  error instanceof DistKvError && error.code === "Overloaded" ? error.reason : error
 
 forEachKind(
   (store) =>
@@ -11,9 +14,7 @@ forEachKind(
       const ends = await Promise.allSettled(
         Array.from({ length: 200 }, (_, i) => kv.set(`k${i}`, "v", { timeout: "1m" }))
       )
-      const reasons = ends.flatMap((end) =>
-        end.status === "fulfilled" ? [] : isDistKvError(end.reason, "Overloaded") && end.reason.reason
-      )
+      const reasons = ends.flatMap((end) => end.status === "fulfilled" ? [] : toReason(end.reason))
       assert.deepStrictEqual([...new Set(reasons)], ["limit"])
       const { overloaded, overloadedBy } = await kv.metrics()
       assert.deepStrictEqual([overloaded, overloadedBy?.limit], [reasons.length, reasons.length])

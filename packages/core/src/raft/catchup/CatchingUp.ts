@@ -5,7 +5,6 @@
  *
  * Invariant: budgets grow only with a heartbeat, after which the waiting writes come first. So writes keep their order.
  */
-import { Overloaded } from "../../DistKvError.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import { voterIds } from "../../domain/Membership.ts"
 import { findLogRoom } from "../log/Compacting.ts"
@@ -17,9 +16,6 @@ import type { NodeState } from "../roles/NodeState.ts"
 import type { Slowdown } from "../roles/Observer.ts"
 import type { Progress } from "../rules/Progress.ts"
 import { type Reading, WriteBudget } from "./WriteBudget.ts"
-
-/** The longest expected wait. Otherwise writes with long timeouts would crowd out all others. */
-const maxWaitMs = 2000
 
 interface Laggard {
   readonly id: NodeId
@@ -54,7 +50,6 @@ export class CatchingUp {
     this.slowdown = null
     this.spend(0)
     if (wasSlowed) takeParked()
-    this.refuseLate()
   }
 
   /** A write of this size has entered the log. */
@@ -63,27 +58,6 @@ export class CatchingUp {
       const { budget, id } = this.limiting[i]!
       budget.bytes -= bytes
       if (budget.bytes < 0) this.slowdown = { follower: id, decidedAt: this.node.now }
-    }
-  }
-
-  /** Refuses the writes that would wait too long. One that is logged at the last moment has an unknown outcome. */
-  private refuseLate(): void {
-    if (this.slowdown === null) return
-    const { now, writes } = this.node
-    const { follower } = this.slowdown
-    let ahead = 0
-    for (const write of writes.waiting) {
-      if (write.phase !== "Parked") continue
-      // Its own size counts, so that large writes leave room for small ones. The first may have any size.
-      const waitMs = this.findWaitMs(ahead === 0 ? 0 : ahead + write.record.length)
-      if (write.isInDoubt || waitMs <= Math.min(maxWaitMs, (write.deadline - now) / 2)) ahead += write.record.length
-      else {
-        const message = `writes are slowed until ${follower} has caught up, and too many are waiting; try again later`
-        writes.refuse(
-          write,
-          new Overloaded({ message, reason: "follower", retryAfterMs: Math.ceil(Math.min(waitMs, maxWaitMs) / 2) })
-        )
-      }
     }
   }
 
@@ -97,7 +71,8 @@ export class CatchingUp {
     }
   }
 
-  private findWaitMs(bytes: number): number {
+  /** The time until the budgets have room for so many bytes. */
+  findWaitMs(bytes: number): number {
     let ms = 0
     for (const { budget } of this.limiting) ms = Math.max(ms, (bytes - budget.bytes) / budget.bytesPerMs)
     return ms

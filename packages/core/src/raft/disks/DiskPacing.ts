@@ -1,13 +1,12 @@
 /**
- * Makes writes wait before they enter the leader's log while disks do not keep up, and refuses those that run out of
- * time. A write that waited in the log instead would end with an unknown outcome, and enlarge the next checkpoint.
+ * Tells the leader's gate (`writes/WriteGate.ts`) when disks do not keep up. A write that waited in the log instead
+ * would enlarge the next checkpoint.
  *
  * The leader knows the speed of its own disk. If that is fast, but every quorum has a slow one, it finds the speed by
  * trial: it halves the rate of entries whenever commits stand still, and raises it slowly.
  *
  * Invariant: a slow minority of followers makes no write wait.
  */
-import { Overloaded } from "../../DistKvError.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { PromotionCheck } from "../membership/PromotionCheck.ts"
 import type { NodeState } from "../roles/NodeState.ts"
@@ -19,7 +18,6 @@ import { isQuorum } from "../rules/Quorum.ts"
  * margin grows to this while the slowdown lasts, so that a brief one does not refuse all writes with short timeouts.
  */
 const maxMarginMs = 6 * targetWaitMs
-const retryAfterMs = 4 * targetWaitMs
 /** Writes count as slowed until none has waited for this long. */
 const calmMs = 5000
 /** The rate by trial is at least this many entries per millisecond, and doubles within this time. */
@@ -56,6 +54,18 @@ export class DiskPacing {
     return commit === this.blockedCommit || log.last >= this.allowedIndex || diskSpeed.isCheckpointFull
   }
 
+  /** True if the followers' disks set the pace, and not the leader's own. */
+  get waitsForFollowers(): boolean {
+    return this.rate !== Number.POSITIVE_INFINITY
+  }
+
+  /** The time left at which a waiting write is refused. None is, unless the last two heartbeats found it waiting. */
+  get marginMs(): number {
+    const { now } = this.node
+    if (this.slowedSince === null || this.slowedAt !== now) return Number.NEGATIVE_INFINITY
+    return Math.min(maxMarginMs, targetWaitMs + now - this.slowedSince)
+  }
+
   /** Called with every heartbeat. */
   beat(): void {
     const { node, promotion, seen } = this
@@ -72,7 +82,6 @@ export class DiskPacing {
     if (waited && seen.waited) {
       this.slowedSince ??= now
       this.slowedAt = now
-      this.refuseLate()
     } else if (now - this.slowedAt > calmMs) this.slowedSince = null
     this.seen = { at: now, commit, last, waited }
   }
@@ -90,16 +99,5 @@ export class DiskPacing {
     // The leader's own entries do not wait, and must leave no debt to the writers.
     const grown = Math.max(this.allowedIndex, last - 1) + this.rate * Math.max(ms, 1)
     this.allowedIndex = Math.min(grown, last + this.rate * targetWaitMs)
-  }
-
-  private refuseLate(): void {
-    const { id, now, writes } = this.node
-    const marginMs = Math.min(maxMarginMs, targetWaitMs + now - (this.slowedSince ?? now))
-    const whose = this.rate === Number.POSITIVE_INFINITY ? `the disk of ${id} does` : "the followers' disks do"
-    const message = `${whose} not keep up with the writes; try again later, write less, or use disks with more IOPS`
-    for (const write of writes.waiting) {
-      if (write.phase !== "Parked" || write.isInDoubt || write.deadline - now > marginMs) continue
-      writes.refuse(write, new Overloaded({ message, reason: "disk", retryAfterMs }))
-    }
   }
 }

@@ -104,8 +104,8 @@ export class LeaderLog {
     // A single write is always accepted, however small the limit is.
     const exceeds = this.uncommittedBytes > 0 &&
       this.uncommittedBytes + write.record.length > parts.limits.uncommittedBytes
-    // If the state's disk is slower than the writes, the changes would fill the memory. If applying is slower than
-    // committing, callers would give up before their writes are applied.
+    // On a full disk, the changes would fill the memory. If applying is slower than committing, callers would give up
+    // before their writes are applied.
     if (exceeds || isOverrun || machine.dirtyBytes > parts.maxDirtyBytes || this.node.applying.isBehind()) {
       this.refuse(write, exceeds ? causes.log : this.node.applying.isBehind() ? causes.applying : causes.checkpoints)
       return false

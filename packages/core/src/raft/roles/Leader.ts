@@ -26,6 +26,7 @@ import { peerRequest, takeAnswer } from "../writes/ForwardedRequests.ts"
 import { admitForwarded, refuseShed } from "../writes/Forwarding.ts"
 import { answerInquiry } from "../writes/LateAnswers.ts"
 import { Proposals } from "../writes/Proposals.ts"
+import { WriteGate } from "../writes/WriteGate.ts"
 import type { WriteTraces } from "../writes/WriteTraces.ts"
 import { administer } from "./administer.ts"
 import { takeBackgroundEvent } from "./BackgroundEvents.ts"
@@ -47,6 +48,7 @@ export class Leader implements Leadership, RoleBehaviour {
   readonly disks: DiskPacing
   readonly memory: Leadership["memory"]
   private readonly node: NodeState
+  private readonly gate: WriteGate
   private readonly proposals: Proposals
   private readonly log: LeaderLog
   private readonly replication: Replication
@@ -84,9 +86,10 @@ export class Leader implements Leadership, RoleBehaviour {
     this.replication.beginRound()
     this.reads = new LeaderReads(node, this.replication)
     this.leases = new LeaseKeeper(node, storeClock, this.log, this.replication)
-    const { catchingUp, health, leases, log, replication } = this
+    const { catchingUp, changes, disks, health, leases, log, replication, space, transfer } = this
     this.memory = log.memory
-    this.proposals = new Proposals(node, { catchingUp, health, leases, log, replication }, () => this.holdsWrites)
+    this.gate = new WriteGate(node, { catchingUp, changes, disks, leases, log, space, transfer })
+    this.proposals = new Proposals(node, { catchingUp, health, leases, log, replication }, this.gate)
     this.takeWaiting()
   }
 
@@ -284,12 +287,6 @@ export class Leader implements Leadership, RoleBehaviour {
     }
   }
 
-  /** True if new writes must wait: for a successor, a follower, disks or a turn, or because this node is leaving. */
-  private get holdsWrites(): boolean {
-    return this.transfer.isUnderWay || this.node.closing || this.changes.isLeaving || this.slowdown !== null ||
-      this.space.holdsWrites || this.leases.holdsCalls || this.log.intake.isSpent || this.disks.holdsWrites
-  }
-
   /** Steps down and names a successor: this node has lost its vote by a committed change, or its disk is stuck. */
   private resign(): void {
     this.reads.endLease()
@@ -308,8 +305,8 @@ export class Leader implements Leadership, RoleBehaviour {
     this.changes.tick(this.mayChange)
     if (this.transfer.tick()) this.proposals.takeParked()
     this.disks.beat()
-    this.log.memory.refuseLate()
     this.catchingUp.beat(() => this.proposals.takeParked())
+    this.gate.refuseLate()
     this.space.update()
     this.health.offer()
     if (node.replica?.isLeaving === true) this.handOverBeforeClosing()

@@ -1,11 +1,10 @@
 /**
- * Makes writes wait before they enter the leader's log while the next checkpoint has reached its bound of memory
- * (`store/keys/CheckpointMemory.ts`), and refuses those that run out of time. Applying pauses only at twice that bound,
- * which leaves room for expiry, and for small writes that overtake an import.
+ * Tells the leader's gate (`WriteGate.ts`) when the next checkpoint has reached its bound of memory
+ * (`store/keys/CheckpointMemory.ts`). Applying pauses only at twice that bound, which leaves room for expiry, and for
+ * small writes that overtake an import.
  *
  * Invariant: below the bound, a write of any size is taken. So the first one in line fits once a checkpoint has begun.
  */
-import { Overloaded } from "../../DistKvError.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { deletionBytes, estimateRecordMemory } from "../../store/keys/CheckpointMemory.ts"
@@ -15,21 +14,15 @@ import type { PendingWrite } from "./PendingWrite.ts"
 
 /** The share of the bound that small writes may add to a full checkpoint, and the same for expiry. */
 const reserveShare = 1 / 4
-/** A waiting write is refused when it has only this long left. In the log, its outcome would become unknown. */
-const marginMs = 1000
-const retryAfterMs = 500
-const MiB = 1024 * 1024
 
 export class MemoryPacing {
-  private readonly node: Pick<NodeState, "id" | "log" | "machine" | "now" | "space" | "writes">
+  private readonly node: Pick<NodeState, "log" | "machine" | "space" | "writes">
   private readonly firstIndex: LogIndex
   private readonly overtaking = new Overtaking()
   /** The estimated memory of this leader's entries that are not applied yet. */
   private loggedBytes = 0
   /** The last index of the checkpoint before the one whose reserve is being used. */
   private reserveIndex = -1
-  /** Since when every heartbeat has found writes waiting; null if the last one found none. */
-  private heldSince: number | null = null
 
   /** Make it before the leader's first entry. */
   constructor(node: MemoryPacing["node"]) {
@@ -77,19 +70,5 @@ export class MemoryPacing {
   /** True if this write has had to wait for memory. */
   hasHeld(write: PendingWrite): boolean {
     return this.overtaking.hasHeld(write)
-  }
-
-  /** Called with every heartbeat. The margin grows from zero, so that a brief wait refuses no hasty caller. */
-  refuseLate(): void {
-    const { id, machine, now, writes } = this.node
-    this.heldSince = writes.parkedCount > 0 && this.holdsWrites ? this.heldSince ?? now : null
-    if (this.heldSince === null) return
-    const latest = now + Math.min(marginMs, now - this.heldSince)
-    const message = `the checkpoints of ${id} do not keep up with the writes, and its memory limits each to ` +
-      `${Math.ceil(machine.checkpointMemoryBound / MiB)} MiB; try again later, or give it more memory or a faster disk`
-    for (const write of writes.waiting) {
-      if (write.phase !== "Parked" || write.isInDoubt || write.deadline > latest) continue
-      writes.refuse(write, new Overloaded({ message, reason: "memory", retryAfterMs }))
-    }
   }
 }

@@ -7,6 +7,7 @@ import type { Replication } from "../log/Replication.ts"
 import type { LeaderHealth } from "../roles/LeaderHealth.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import type { PendingWrite } from "./PendingWrite.ts"
+import type { WriteGate } from "./WriteGate.ts"
 
 interface LeaderParts {
   readonly catchingUp: Pick<CatchingUp, "spend">
@@ -19,15 +20,14 @@ interface LeaderParts {
 export class Proposals {
   private readonly node: Pick<NodeState, "diskSpace" | "now" | "parts" | "writes">
   private readonly leader: LeaderParts
-  private readonly holdsAll: () => boolean
+  private readonly gate: Pick<WriteGate, "holdsAll">
   /** True if a write was parked before it could try to pass those that wait for memory, as before the election. */
   private hasUnjudged = true
 
-  /** `holdsAll` is true while no write at all may enter the log. */
-  constructor(node: Proposals["node"], leader: LeaderParts, holdsAll: () => boolean) {
+  constructor(node: Proposals["node"], leader: LeaderParts, gate: Proposals["gate"]) {
     this.node = node
     this.leader = leader
-    this.holdsAll = holdsAll
+    this.gate = gate
   }
 
   takeForwarded(write: PendingWrite | null): void {
@@ -54,14 +54,14 @@ export class Proposals {
   }
 
   takeParked(): void {
-    if (this.holdsAll() || (this.leader.log.memory.holdsWrites && !this.hasUnjudged)) return
+    if (this.gate.holdsAll || (this.leader.log.memory.holdsWrites && !this.hasUnjudged)) return
     this.hasUnjudged = false
     for (const write of this.node.writes.takeParked()) if (write.phase === "Parked") this.propose(write)
   }
 
   private mustWait(write: PendingWrite, lacksClock: boolean): boolean {
     const { memory } = this.leader.log
-    const holdsAll = lacksClock || this.holdsAll()
+    const holdsAll = lacksClock || this.gate.holdsAll
     const isBehind = this.node.writes.parkedCount > 0
     if (!holdsAll && memory.holdsWrites && !(isBehind && this.hasUnjudged)) return !memory.letsOvertake(write)
     // Without a comparison of their keys, no write passes a parked one.

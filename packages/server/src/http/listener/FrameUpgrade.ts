@@ -44,7 +44,8 @@ const noRoom = new Overloaded({
 })
 
 const admit = Effect.fnUntraced(function*(
-  { backend, browserGuard, connections, gate }: Shared,
+  { browserGuard, connections, gate }: Shared,
+  backend: Backend,
   request: IncomingMessage,
   token: string
 ): Effect.fn.Return<Caller, ServiceError> {
@@ -110,7 +111,7 @@ export const makeFrames = (shared: Shared, http: Server, backend: Backend, spans
       const lift = limitSocket(webSocket, socket)
       server.accept(
         channelOverSocket(webSocket),
-        (token) => Effect.tap(admit(shared, request, token), () => Effect.sync(lift))
+        (token) => Effect.tap(admit(shared, backend, request, token), () => Effect.sync(lift))
       )
     })
   }

@@ -12,7 +12,7 @@ import type { LogEntry } from "./LogEntry.ts"
 import { LogEntryFields } from "./LogEntry.ts"
 import { ClusterReport } from "./MemberReport.ts"
 import { Member } from "./Membership.ts"
-import { LogId, LogIndex, Term } from "./Position.ts"
+import { LogId, LogIndex, maxTermStarts, Term } from "./Position.ts"
 import { SnapshotId } from "./Snapshot.ts"
 import { TraceContext } from "./TraceContext.ts"
 
@@ -215,6 +215,9 @@ const fields = {
  */
 const snapshotHeader = { term: Term, id: SnapshotId, offset: count }
 
+/** The first index of each recent term in a snapshot, oldest first (`raft/rules/LostEntries.ts`). */
+const termStarts = Schema.Array(LogId).check(Schema.isMinLength(1), Schema.isMaxLength(maxTermStarts))
+
 /**
  * Replicates entries after `previous`, or (without entries) is a heartbeat (§5.3). `round` numbers the leader's rounds
  * of contact. `clock` is the time of the store's clock, sent only while keys have a time to live.
@@ -230,7 +233,7 @@ const appendHeader = {
 /** The Schema of all messages, with the fields of log entries. The hand-written codec is tested against it. */
 export const PeerMessageFields = Schema.TaggedUnion({
   ...fields,
-  SnapshotPiece: { ...snapshotHeader, data: Schema.Uint8Array },
+  SnapshotPiece: { ...snapshotHeader, termStarts: Schema.optionalKey(termStarts), data: Schema.Uint8Array },
   SnapshotReply: { ...snapshotHeader, progress: Schema.Literals(["receiving", "installing", "done", "damaged"]) },
   AppendRequest: { ...appendHeader, entries: Schema.Array(LogEntryFields) }
 })

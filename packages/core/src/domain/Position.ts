@@ -45,3 +45,6 @@ export const after = (index: LogIndex, by = 1): LogIndex => (index + by) as LogI
 
 /** The index `by` places before `index`, which must exist. */
 export const before = (index: LogIndex, by = 1): LogIndex => (index - by) as LogIndex
+
+/** The state keeps the first index of so many terms, and a message names no more. */
+export const maxTermStarts = 256

@@ -48,6 +48,7 @@ export const forwardTraced = 1
 export const readConfirmed = 1
 export const digestOfMajority = 1
 export const refusedRolledBack = 1
+export const pieceHasTerms = 1
 
 /** The progress that a receiver of a snapshot reports, by its number. */
 export const snapshotProgress = ["receiving", "installing", "done", "damaged"] as const

@@ -2,7 +2,7 @@
 import { getU16, getU32, getU64, viewOf } from "../domain/Bytes.ts"
 import type { LogEntry } from "../domain/LogEntry.ts"
 import type { PeerMessage } from "../domain/PeerMessage.ts"
-import type { LogId, LogIndex, Term } from "../domain/Position.ts"
+import { type LogId, type LogIndex, maxTermStarts, type Term } from "../domain/Position.ts"
 import type { SnapshotId } from "../domain/Snapshot.ts"
 import { isTraceContext, traceContextLength } from "../domain/TraceContext.ts"
 import { ByteReader } from "./ByteReader.ts"
@@ -21,6 +21,7 @@ import {
   maxMessageBytes,
   messageKind,
   messageVersion,
+  pieceHasTerms,
   readConfirmed,
   refusedRolledBack,
   snapshotProgress,
@@ -119,6 +120,28 @@ const readForward = (reader: ByteReader): PeerMessage => {
   return trace === undefined ? request : { ...request, trace }
 }
 
+const readPiece = (reader: ByteReader): PeerMessage => {
+  const flags = reader.flags(pieceHasTerms)
+  reader.flags(0)
+  const term = reader.u64() as Term
+  const id = readSnapshotId(reader)
+  const offset = reader.u64()
+  if (flags === 0) return { _tag: "SnapshotPiece", term, id, offset, data: reader.copy(reader.left) }
+  const count = reader.u32()
+  if (count === 0 || count > maxTermStarts) reader.reject("too few or too many terms")
+  const termStarts = Array.from({ length: Math.min(count, maxTermStarts) }, () => readLogId(reader))
+  return { _tag: "SnapshotPiece", term, id, offset, termStarts, data: reader.copy(reader.left) }
+}
+
+const readSnapshotReply = (reader: ByteReader): PeerMessage => {
+  const progress = snapshotProgress[reader.u8()]
+  if (progress === undefined) reader.reject("an unknown progress")
+  reader.flags(0)
+  const term = reader.u64() as Term
+  const id = readSnapshotId(reader)
+  return { _tag: "SnapshotReply", term, id, offset: reader.u64(), progress: progress ?? "damaged" }
+}
+
 const readPlain = (reader: ByteReader, kind: number): PeerMessage => {
   switch (kind) {
     case messageKind.VoteRequest: {
@@ -155,14 +178,10 @@ const readPlain = (reader: ByteReader, kind: number): PeerMessage => {
       const flags = reader.u8()
       return { _tag: "ForwardReply", id: reader.u64(), result: readResult(reader, result, flags) }
     }
-    case messageKind.SnapshotReply: {
-      const progress = snapshotProgress[reader.u8()]
-      if (progress === undefined) reader.reject("an unknown progress")
-      reader.flags(0)
-      const term = reader.u64() as Term
-      const id = readSnapshotId(reader)
-      return { _tag: "SnapshotReply", term, id, offset: reader.u64(), progress: progress ?? "damaged" }
-    }
+    case messageKind.SnapshotPiece:
+      return readPiece(reader)
+    case messageKind.SnapshotReply:
+      return readSnapshotReply(reader)
     case messageKind.StateDigest: {
       const flags = reader.flags(digestOfMajority)
       reader.flags(0)
@@ -193,12 +212,6 @@ const readUnflagged = (reader: ByteReader, kind: number): PeerMessage => {
   switch (kind) {
     case messageKind.TimeoutNow:
       return { _tag: "TimeoutNow", term: reader.u64() as Term }
-    case messageKind.SnapshotPiece: {
-      const term = reader.u64() as Term
-      const id = readSnapshotId(reader)
-      const offset = reader.u64()
-      return { _tag: "SnapshotPiece", term, id, offset, data: reader.copy(reader.left) }
-    }
     case messageKind.ForwardInquiry: {
       const run = reader.u64()
       const leaderTerm = reader.u64() as Term

@@ -20,7 +20,7 @@
  * | AdminRequest | u16 0, id u64, hops u64, remaining u64, JSON of the command |
  * | AdminReply | u16 0, id u64, JSON of the result |
  * | Refused | flags u8 (1 rolled back, else removed), u8 0, term u64, lost term u64, lost index u64 |
- * | SnapshotPiece | u16 0, term u64, snapshot, offset u64, data |
+ * | SnapshotPiece | flags u8 (1 terms), u8 0, term u64, snapshot, offset u64, [count u32, term and index u64s], data |
  * | SnapshotReply | progress u8 (0 receiving, 1 installing, 2 done, 3 damaged), u8 0, term u64, snapshot, offset u64 |
  * | StateDigest | flags u8 (1 majority), u8 0, term u64, index u64, digest u64 |
  *
@@ -48,6 +48,7 @@ import {
   linkReportText,
   messageKind,
   messageVersion,
+  pieceHasTerms,
   readConfirmed,
   refusedRolledBack,
   snapshotProgress,
@@ -154,11 +155,8 @@ const encodeBody = (message: PeerMessage): Uint8Array => {
       putU64(bytes, putU64(bytes, 12, message.term), message.remainingMs)
       return bytes
     }
-    case "SnapshotPiece": {
-      const bytes = start(48 + message.data.length, 0, message.term)
-      putBytes(bytes, putU64(bytes, putSnapshotId(bytes, 12, message.id), message.offset), message.data)
-      return bytes
-    }
+    case "SnapshotPiece":
+      return encodePiece(message)
     case "SnapshotReply": {
       const bytes = start(48, snapshotProgress.indexOf(message.progress), message.term)
       putU64(bytes, putSnapshotId(bytes, 12, message.id), message.offset)
@@ -195,6 +193,16 @@ const encodeForward = (request: PeerMessageOf<"ForwardRequest">): Uint8Array => 
   at = putU64(bytes, at, request.remainingMs)
   if (trace !== "") putText(bytes, at, trace, trace.length)
   putBytes(bytes, at + trace.length, record)
+  return bytes
+}
+
+const encodePiece = ({ data, id, offset, term, termStarts }: PeerMessageOf<"SnapshotPiece">): Uint8Array => {
+  const termBytes = termStarts === undefined ? 0 : 4 + 16 * termStarts.length
+  const bytes = start(48 + termBytes + data.length, termStarts === undefined ? 0 : pieceHasTerms, term)
+  let at = putU64(bytes, putSnapshotId(bytes, 12, id), offset)
+  if (termStarts !== undefined) at = putU32(bytes, at, termStarts.length)
+  for (const one of termStarts ?? []) at = putLogId(bytes, at, one)
+  putBytes(bytes, at, data)
   return bytes
 }
 

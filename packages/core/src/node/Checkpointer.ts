@@ -5,6 +5,7 @@
  *
  * Invariant: a checkpoint is never ahead of the node's own durable log. A leader may apply entries that are durable on
  * its followers, but not yet on its own disk. After a power loss, a checkpoint with them would be ahead of the log.
+ * Nor is it ahead of the durable term, or the node might take an earlier leader for one that has lost its entries.
  */
 import { Clock, Duration, Effect, type Scope } from "effect"
 import type { StorageFailed } from "../DistKvError.ts"
@@ -54,7 +55,7 @@ export const make = Effect.fnUntraced(function*(
   const counters = { count: 0, seconds: 0 }
   const due = makeCheckpointTimer(node, settings, clock)
   const { mayBegin, pause, pauseUntil, soon } = due
-  const follows = (index: LogIndex) => node.durable.index >= index
+  const follows = (index: LogIndex, term = node.term) => node.durable.index >= index && node.durable.term >= term
   // Writes are refused only at several times this size.
   const isDelayedByWatches = () => machine.dirtyBytes < 2 * bytes && !fillsMemory(node) && watches.needsDroppedEvents
 
@@ -66,7 +67,8 @@ export const make = Effect.fnUntraced(function*(
     // The next turn takes the writes that have waited for room in a checkpoint.
     if (isAwaited) node.parts.offer({ _tag: "GoOn" })
     const { index } = checkpoint.meta.applied
-    while (!follows(index)) yield* pauseUntil(() => follows(index), isAwaited)
+    const { term } = node
+    while (!follows(index, term)) yield* pauseUntil(() => follows(index, term), isAwaited)
     const running = diskSpeed.running = { ...planned, beganAt: monotonicMs(clock), ms: 0, waitMs: 0 }
     const timer = yield* Effect.forkChild(timeCheckpoint(node, running))
     yield* Effect.uninterruptible(Effect.andThen(store.checkpoint(checkpoint), Effect.sync(() => machine.thaw())))

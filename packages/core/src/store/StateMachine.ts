@@ -13,7 +13,7 @@ import type { Entry, Key } from "../domain/Entry.ts"
 import { withoutValue } from "../domain/Entry.ts"
 import type { LogEntry } from "../domain/LogEntry.ts"
 import type { Membership } from "../domain/Membership.ts"
-import { emptyMembership, findMember, hasFeature } from "../domain/Membership.ts"
+import { emptyMembership, findMember, hasFeature, levelOf } from "../domain/Membership.ts"
 import type { LogId, LogIndex, Revision, SessionId } from "../domain/Position.ts"
 import { after, logStart } from "../domain/Position.ts"
 import { checksumOf, sessionOf } from "../formats/RecordCodec.ts"
@@ -42,6 +42,7 @@ import { commandWork, waitWork } from "./keys/Work.ts"
 import { StateDigest } from "./StateDigest.ts"
 import type { Leases } from "./tables/Leases.ts"
 import { RowTables } from "./tables/RowTables.ts"
+import { termStartsLevel } from "./tables/TermStarts.ts"
 import { TokenChanges } from "./tables/TokenChanges.ts"
 import type { WriteSessions } from "./tables/WriteSessions.ts"
 
@@ -223,6 +224,10 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
     const session = sessionOf(entry.record)
     const outcome = session === 0 ? this.execute(command, entry.index) : this.executeOnce(session, command, entry)
     this.next = null
+    const mayBeginTerm = entry.term !== this.appliedTerm || command._tag === "Configure"
+    if (mayBeginTerm && levelOf(this.membership) >= termStartsLevel) {
+      this.tables.termStarts.note(entry.term, entry.index)
+    }
     this.appliedTerm = entry.term
     this.appliedIndex = entry.index
     const answered = session === 0 ? 0 : digestedReply(outcome)

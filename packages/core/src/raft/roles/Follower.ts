@@ -6,15 +6,18 @@
  * holds for empty and repeated appends too.
  */
 import { feature, toLevelField } from "../../domain/Features.ts"
+import type { NodeId } from "../../domain/Identity.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { Envelope, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogId, LogIndex } from "../../domain/Position.ts"
 import { logStart } from "../../domain/Position.ts"
 import type { StoreClock } from "../leases/StoreClock.ts"
+import { lostByLeader, readCommittedHistory, stopIfLost } from "../log/LostByLeader.ts"
 import { announce, mustAnnounce, takeLeavingReply } from "../membership/Announcing.ts"
 import { reportClock } from "../membership/MemberClocks.ts"
 import { withholdsMs } from "../reads/VoteWithholding.ts"
 import { matchAppend } from "../rules/LogMatching.ts"
+import { findLostInAppend } from "../rules/LostEntries.ts"
 import { RepeatedReports } from "../timing/RepeatedReports.ts"
 import { awaitsStarvedLeader } from "../timing/StarvedLeader.ts"
 import { answerUnled, passOn, takeAnswer } from "../writes/ForwardedRequests.ts"
@@ -137,8 +140,10 @@ export class Follower implements RoleBehaviour {
       case "ReadIndexRequest":
       case "AdminRequest":
         return answerUnled(node, envelope, message)
-      case "ForwardReply":
       case "ReadIndexReply":
+        this.checkReadIndex(from, message)
+        return takeAnswer(node, from, message)
+      case "ForwardReply":
       case "AdminReply":
         return takeAnswer(node, from, message)
       case "StateDigest":
@@ -155,6 +160,16 @@ export class Follower implements RoleBehaviour {
       case "ForwardInquiry":
         return
     }
+  }
+
+  /**
+   * A read index names an entry of the leader's own term. If this node has committed an older one there, it must not
+   * serve the read, even if no append has shown the difference yet (I260).
+   */
+  private checkReadIndex(from: NodeId, { id, index }: PeerMessageOf<"ReadIndexReply">): void {
+    const { commit, leader, log, reads, term } = this.node
+    if (index === null || index > commit || from !== leader || !reads.awaits(id)) return
+    if ((log.termAt(commit) ?? term) < term) throw lostByLeader(index)
   }
 
   private answerPreVotes(): void {
@@ -191,6 +206,10 @@ export class Follower implements RoleBehaviour {
     if (request.clock !== undefined) this.storeClock.hear({ term: request.term, ms: request.clock }, node.now)
     const { previous } = request
     const match = matchAppend(node.log, previous, request.entries)
+    // In the remaining case, `truncateFrom` refuses to replace a committed entry.
+    if (match._tag === "Rejected" || previous.index < node.log.base.index) {
+      stopIfLost(findLostInAppend(readCommittedHistory(node), previous, request.entries))
+    }
     if (match._tag === "Rejected") {
       this.rejection = { index: previous.index, hint: match.hint }
       return

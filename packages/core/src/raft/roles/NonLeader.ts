@@ -14,7 +14,8 @@ export const stepAsNonLeader = (node: NodeState, message: Exclude<NodeMessage, R
     case "Shed":
       return refuseShed(node, message.envelope)
     case "Persisted":
-      return node.persisted(message)
+      node.persisted(message)
+      return node.receiving.tryInstall()
     case "Propose":
     case "Read":
     case "Administer":

@@ -23,7 +23,7 @@ export type Match =
 
 /** Compares an append of `entries` after `previous` with the follower's log. `entries` are contiguous. */
 export const matchAppend = (log: FollowerLog, previous: LogId, entries: ReadonlyArray<LogEntry>): Match => {
-  // Entries up to the base are committed here, so every leader has the same ones (§5.4).
+  // Entries up to the base are committed here, so every leader has the same ones (§5.4; `LostEntries.ts`).
   const covered = log.terms.base.index - previous.index
   const known = covered > 0 ? previous.term : log.terms.termAt(previous.index)
   if (previous.index > log.last || known !== previous.term) {

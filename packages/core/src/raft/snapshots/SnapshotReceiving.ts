@@ -13,7 +13,9 @@ import { sequenceOf, sessionOf } from "../../formats/RecordCodec.ts"
 import type { StateMeta } from "../../ports/StateStore.ts"
 import type { RowTables } from "../../store/tables/RowTables.ts"
 import type { WriteSessions } from "../../store/tables/WriteSessions.ts"
+import { readCommittedHistory, stopIfLost } from "../log/LostByLeader.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import { findLostInSnapshot } from "../rules/LostEntries.ts"
 import { maxWindowBytes } from "../rules/SnapshotWindow.ts"
 import { SnapshotRoom } from "../space/SnapshotRoom.ts"
 import type { Incoming, SnapshotEvent } from "./SnapshotTasks.ts"
@@ -53,6 +55,8 @@ export class SnapshotReceiving {
   takePiece(from: NodeId, piece: Piece): void {
     const { node } = this
     const { data, id, offset } = piece
+    // This comes first, because a node that lacks room discards its state before it stores a piece.
+    stopIfLost(findLostInSnapshot(readCommittedHistory(node), id.last, piece.termStarts))
     if (this.holds(id)) {
       const { incoming } = this
       if (incoming !== null && incoming.phase !== "Installing" && isSameSnapshot(incoming.id, id)) this.drop()
@@ -101,12 +105,15 @@ export class SnapshotReceiving {
     }
   }
 
-  /** Installs the prepared snapshot, unless the log has caught up meanwhile. During a checkpoint it has to wait. */
+  /**
+   * Installs the prepared snapshot, unless the log has caught up meanwhile. It waits during a checkpoint, and until the
+   * sender's term is durable: after a power loss, this node must not take an earlier leader for one that lost entries.
+   */
   tryInstall(): void {
     const { incoming, node } = this
     if (incoming?.phase !== "Prepared") return
     if (node.role === "Leader" || this.holds(incoming.id)) return this.drop()
-    if (node.machine.isFrozen) return
+    if (node.machine.isFrozen || node.durable.term < incoming.term) return
     incoming.phase = "Installing"
     node.machine.replace()
     node.parts.snapshots.install()

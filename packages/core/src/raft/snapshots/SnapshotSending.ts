@@ -12,6 +12,7 @@ import { hasFeature } from "../../domain/Membership.ts"
 import type { PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { isSameSnapshot, type SnapshotId } from "../../domain/Snapshot.ts"
+import { mayLackLevel } from "../membership/OlderPeers.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { backOff } from "../rules/BackOff.ts"
 import type { Progress } from "../rules/Progress.ts"
@@ -214,9 +215,14 @@ export class SnapshotSending {
     this.node.parts.snapshots.build()
   }
 
-  private send(to: NodeId, { id }: Transfer, offset: number, data: Uint8Array): boolean {
-    const { term } = this.node
-    const claim = { term, votedFor: this.node.id, index: 0 as LogIndex }
-    return this.node.send(to, { _tag: "SnapshotPiece", term, id, offset, data }, claim)
+  /** Until the follower has accepted a piece, each one names the snapshot's terms, which it compares with its own. */
+  private send(to: NodeId, { acknowledged, id }: Transfer, offset: number, data: Uint8Array): boolean {
+    const { node, node: { machine, term } } = this
+    const claim = { term, votedFor: node.id, index: 0 as LogIndex }
+    const piece = { _tag: "SnapshotPiece", term, id, offset, data } as const
+    const termStarts = acknowledged > 0 || mayLackLevel(node, to)
+      ? []
+      : machine.tables.termStarts.all.filter(({ index }) => index <= id.last.index)
+    return node.send(to, termStarts.length === 0 ? piece : { ...piece, termStarts }, claim)
   }
 }

@@ -48,7 +48,7 @@ export interface Incoming {
    */
   readonly since: number
   at: number
-  /** A `Prepared` snapshot waits for the end of a checkpoint. */
+  /** A `Prepared` snapshot waits for the end of a checkpoint, and until `term` is durable. */
   phase: "Receiving" | "Preparing" | "Prepared" | "Installing"
 }
 

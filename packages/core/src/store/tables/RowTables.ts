@@ -7,8 +7,8 @@
  * the table to choose. Write sessions are table 0: their second number is a block of 64 sequences and always below
  * 2^48, so their rows have the keys of the first release.
  *
- * A program that does not know a table rejects its rows as damaged. So a new table needs a feature
- * (`domain/Features.ts`), and must have no rows until the membership has that feature.
+ * A program that does not know a table rejects its rows as damaged. So a new table needs a level
+ * (`domain/Features.ts`), and must have no rows until the membership has that level.
  */
 import { sessionKeyBytes, type SessionRow } from "../../domain/SessionRow.ts"
 import type { StateStore } from "../../ports/StateStore.ts"
@@ -17,6 +17,7 @@ import { Fingerprint } from "./Fingerprint.ts"
 import { Leases } from "./Leases.ts"
 import { SessionOwners } from "./SessionOwners.ts"
 import { numberIn, type RowTable, tableSpan } from "./TableRow.ts"
+import { TermStarts } from "./TermStarts.ts"
 import { Tokens } from "./Tokens.ts"
 import { WriteSessions } from "./WriteSessions.ts"
 
@@ -31,11 +32,12 @@ export class RowTables {
   readonly ends = new KeyExpiry(this.fingerprint)
   readonly tokens = new Tokens(this.fingerprint)
   readonly sessionOwners = new SessionOwners(this.sessions, this.fingerprint)
+  readonly termStarts = new TermStarts(this.fingerprint)
   /** Each at the place of its number. */
   private readonly all: ReadonlyArray<RowTable>
 
   constructor(others: ReadonlyArray<RowTable> = []) {
-    this.all = [this.sessions, this.leases, this.ends, this.tokens, this.sessionOwners, ...others]
+    this.all = [this.sessions, this.leases, this.ends, this.tokens, this.sessionOwners, this.termStarts, ...others]
   }
 
   /** Fills empty tables from a store, in small steps. Returns the first flaw. Throws `StorageFailed`. */

@@ -55,7 +55,7 @@ describe("a follower", () => {
   it("is not ready while a snapshot arrives, and says how far that is", () => {
     const harness = new NodeHarness({ log: [1, 1] }).deliver(
       append({ from: 2, term: 2, previous: [1, 2], committed: 2 })
-    )
+    ).persist()
     assert.isTrue(ready(harness).applied)
     const id = snapshot(2, 10)
     harness.deliver(piece({ from: 2, term: 2, id, offset: 0, length: 100 }), kept(id, 100))

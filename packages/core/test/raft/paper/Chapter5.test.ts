@@ -81,9 +81,9 @@ describe("§5.1, what a server drops, and what it keeps", () => {
         [true, index(7)]
       ]
     )
-    const other = follower(6, 6)
+    const other = follower(7, 6)
     checkpoint(other)
-    other.deliver(append({ from: 3, term: 3, previous: [2, 6], entries: [put(3, 7)] })).persist()
+    other.deliver(append({ from: 3, term: 3, previous: [2, 7], entries: [put(3, 8)] })).persist()
     assert.deepStrictEqual(other.take("AppendReply").map(({ message }) => message.matched), [false])
   })
 
@@ -375,6 +375,6 @@ const install = (harness: NodeHarness, termOf = 1) => {
     piece({ from: termOf === 1 ? 2 : 3, term: termOf, id, offset: 0, length: 300 }),
     kept(id, 300),
     prepared(id)
-  )
+  ).persist()
   assert.include(askedOf(harness), "install")
 }

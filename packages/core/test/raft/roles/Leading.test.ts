@@ -329,9 +329,9 @@ describe("a linearizable read", () => {
     for (let i = 0; i < 12; i++) harness.elapse(100).deliver(beat)
     assert.deepStrictEqual([harness.node.role, ends.length], ["Follower", 0])
     harness.take("ReadIndexRequest")
-    harness.deliver(append({ from: 3, term: 3, previous: [2, 1] })).persist()
+    harness.deliver(append({ from: 3, term: 3, previous: [2, 1], entries: [put(3, 2)], committed: 2 })).persist()
     const [question] = harness.take("ReadIndexRequest")
-    harness.deliver(peer(3, { _tag: "ReadIndexReply", id: question!.message.id, index: index(1) }))
+    harness.deliver(peer(3, { _tag: "ReadIndexReply", id: question!.message.id, index: index(2) }))
     assert.deepStrictEqual(ends, [null])
   })
 

@@ -110,7 +110,6 @@ class Attempts {
           return Effect.succeed({ lease, place })
         },
         onFailure: (error) => {
-          queues.shedding.noteFailure(error)
           if (error.applied === "no") this.lease = this.fence = null
           return Effect.fail(error)
         }

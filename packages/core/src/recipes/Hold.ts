@@ -21,7 +21,6 @@ import {
   type RenewedLease,
   trustedUntil
 } from "./leases/Renewal.ts"
-import { locksPrefix } from "./LockList.ts"
 import {
   type Claim,
   entryGone,
@@ -96,14 +95,11 @@ export const hold = Effect.fnUntraced(function*(
   const { kv } = queues
   const { timeout, ttl, wait } = terms
   const startedAt = yield* now
-  let deadline = startedAt + timeout
+  const deadline = startedAt + timeout
   const ended = yield* Deferred.make<End>()
   const overdue = (limit: () => number) => Effect.andThen(sleepUntil(limit), Effect.fail<End>("overdue"))
-  const enter = (extraMs: number) => enterWithGrant(queues, claim, ttl, deadline += extraMs, scope)
   const skips = yield* findTimeSkips
-  // Where a test advances the time, waits must be exact, so none is held back.
-  const mayWait = skips === null
-  const entered = yield* claim.prefix.startsWith(locksPrefix) ? queues.shedding.admit(terms, mayWait, enter) : enter(0)
+  const entered = yield* enterWithGrant(queues, claim, ttl, deadline, scope)
   const lease = entered?.lease ?? (yield* Scope.provide(grantLease(kv, ttl, deadline), scope))
   const loss = Effect.flatMap(Deferred.await(ended), (end) => toLockLost(claim, lease, end))
   if (skips !== null) {
@@ -112,7 +108,6 @@ export const hold = Effect.fnUntraced(function*(
   // Finalizers run in reverse order, so the holder stops before the revocation begins.
   yield* Scope.addFinalizer(scope, Deferred.succeed(ended, "released"))
   const enteredAt = yield* now
-  if (mayWait) queues.localWaiters.noteEntry(claim.prefix, enteredAt - startedAt)
   // A `TestClock` may stand still, and a loss must be noticed all the same.
   const unwatched = skips?.readTestTime === undefined ? unwatchedMs.holder : 0
   const monitor = yield* makeMonitor(Math.min(enteredAt + unwatched, nextRenewal(lease, timing)), ended, scope)

@@ -1,14 +1,13 @@
 /** `lock`, `tryLock` and `withLock`. */
-import { Effect, Exit, type Latch, Option, Scope } from "effect"
+import { Effect, Option, Scope } from "effect"
 import type { InvalidRequest } from "../DistKvError.ts"
 import type { LockOptions, Recipes } from "../DistKvRecipes.ts"
 import { checkOptions, checkTerms, type Terms } from "./Arguments.ts"
 import { admitBody, runBody } from "./Body.ts"
 import { readPermits } from "./Contenders.ts"
 import { hold, inOwnScope } from "./Hold.ts"
-import { type Claim, claimLock, lockTimeout, type Queues } from "./Queues.ts"
-import { now, sleepUntil } from "./Store.ts"
-import { findWaitLeft } from "./waiting/WaitJitter.ts"
+import { type Claim, claimLock, type Queues } from "./Queues.ts"
+import { now } from "./Store.ts"
 
 const tryNames = ["ttl", "permits", "timeout"]
 const lockNames = [...tryNames, "wait"]
@@ -19,45 +18,22 @@ const checkLockOptions = (
 ): Effect.Effect<Terms, InvalidRequest> =>
   Effect.suspend(() => Effect.flatMap(checkOptions(options, names), () => checkTerms(options)))
 
-const holdInTurn: typeof hold = (queues, claim, terms, scope) => {
-  const { localWaiters } = queues
-  const holdAfter = (ready: Latch.Latch) =>
-    Effect.gen(function*() {
-      const startedAt = yield* now
-      const expired = Effect.flatMap(sleepUntil(() => startedAt + terms.wait), () => lockTimeout(claim))
-      yield* Effect.raceFirst(ready.await, expired)
-      const wait = findWaitLeft((yield* now) - startedAt, terms)
-      // The yield keeps the stack flat when one waiter after another fails at once.
-      return yield* Effect.onError(hold(queues, claim, { ...terms, wait }, scope), () => Effect.yieldNow)
-    })
-  return Effect.acquireUseRelease(
-    Effect.map(now, (at) => localWaiters.join(claim.prefix, claim.permits, at)),
-    ({ ready }) => ready === null ? hold(queues, claim, terms, scope) : holdAfter(ready),
-    (place, exit) => {
-      const isTimeout = Option.getOrNull(Exit.findErrorOption(exit))?._tag === "LockTimeout"
-      const end = Exit.isSuccess(exit) ? "granted" : isTimeout ? "timeout" : "other"
-      return Effect.map(now, (at) => localWaiters.leave(claim.prefix, place, end, at))
-    }
-  )
-}
-
 export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "withLock"> => {
   const request = <A, E, R>(
     name: string,
     options: LockOptions | undefined,
     take: (claim: Claim, terms: Terms) => Effect.Effect<A, E, R>
   ) =>
-    Effect.flatMap(checkLockOptions(options, lockNames), (terms) =>
-      queues.shedding.unlessShed(
-        terms.timeout,
-        () => Effect.flatMap(claimLock(name, terms.permits), (claim) => take(claim, terms))
-      ))
+    Effect.flatMap(
+      checkLockOptions(options, lockNames),
+      (terms) => Effect.flatMap(claimLock(name, terms.permits), (claim) => take(claim, terms))
+    )
   return {
     lock: (name, options) =>
       request(
         name,
         options,
-        (claim, terms) => inOwnScope((scope) => Effect.map(holdInTurn(queues, claim, terms, scope), ({ lock }) => lock))
+        (claim, terms) => inOwnScope((scope) => Effect.map(hold(queues, claim, terms, scope), ({ lock }) => lock))
       ),
     withLock: (name, options) => (body) =>
       Effect.andThen(
@@ -67,7 +43,7 @@ export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "w
             Scope.make(),
             (scope) =>
               Effect.flatMap(
-                holdInTurn(queues, claim, terms, scope),
+                hold(queues, claim, terms, scope),
                 ({ lock, protect }) => protect(runBody("withLock", body, lock))
               ),
             Scope.close

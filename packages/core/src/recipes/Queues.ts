@@ -10,8 +10,6 @@ import { findPosition, holderCount, keyFor, permitsText, type Queued, toContende
 import { type QueueView, whenRemoved } from "./Follow.ts"
 import { describeHolder, holderSuffix } from "./Holder.ts"
 import { now, pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
-import { LocalWaiters } from "./waiting/LocalWaiters.ts"
-import { LockShedding } from "./waiting/LockShedding.ts"
 import { QueueWatches } from "./waiting/QueueWatches.ts"
 import { drawJitterMs } from "./waiting/WaitJitter.ts"
 
@@ -67,8 +65,6 @@ export const entryGone = (name: QueueName): LockLost => lockLost(name, "its leas
 
 export class Queues {
   readonly kv: Store
-  readonly localWaiters: LocalWaiters = new LocalWaiters()
-  readonly shedding: LockShedding = new LockShedding()
   private readonly watches: QueueWatches
   /** The number of waiters in this process, by prefix. */
   private readonly waiting = new Map<string, number>()

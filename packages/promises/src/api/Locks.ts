@@ -6,10 +6,7 @@ import type { Guard } from "./Txn.ts"
 export interface HoldOptions {
   /** A holder that dies blocks the others for this long. Default: 30 s. */
   readonly ttl?: Duration | undefined
-  /**
-   * The deadline for entering the queue, not for waiting in it. In a process that is short of CPU time, a lock may take
-   * up to three timeouts, and `tryLock` two. Default: 5 s; maximum: 60 s.
-   */
+  /** The deadline for entering the queue, not for waiting in it. Default: 5 s; maximum: 60 s. */
   readonly timeout?: Duration | undefined
 }
 

@@ -75,24 +75,17 @@ export class Backlog {
     return latencyFactor * this.#latency.ms
   }
 
-  /** Returns the number to pass to `leave`, or 0 if the call must be refused. Shedding begins only if it `mayBegin`. */
-  enter(now: number, timeoutMs: number, mayBegin: boolean = true): number {
+  /** Returns the number to pass to `leave`, or 0 if the call must be refused. */
+  enter(now: number, timeoutMs: number): number {
     if (now > this.#emptiedAt) this.#idleMs += now - this.#emptiedAt
     this.#emptiedAt = Infinity
     if (now - this.#sampledAt >= sampleMs && this.#served > 0) this.#endSample(now)
-    const isAtRisk = (this.#grown >= growingSamples && mayBegin) || now < this.#shedsUntil
+    const isAtRisk = this.#grown >= growingSamples || now < this.#shedsUntil
     if (isAtRisk && this.#refuses(now, timeoutMs)) return 0
     if (this.#admitted === this.#admittedBefore && this.#latency.timedCall === 0) this.#timeNext(now)
     this.#open++
     this.#admittedAt = now
     return ++this.#admitted
-  }
-
-  /** True if shedding has begun, and refuses this call. Ask before preparing a call that may `enter` later. */
-  refusesEarly(now: number, timeoutMs: number): boolean {
-    if (now >= this.#shedsUntil || this.#open < shortQueue) return false
-    if (now - this.#sampledAt >= sampleMs && this.#served > 0) this.#endSample(now)
-    return this.#refuses(now, timeoutMs)
   }
 
   /** A call has ended. It `wasServed` unless it has timed out, or was refused or cancelled. */

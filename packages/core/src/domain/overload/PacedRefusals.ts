@@ -10,9 +10,6 @@ const msPerRefusal = 0.25
 /** The refusals of one turn. Thousands at once, with their retries, would hold up the renewals of locks for seconds. */
 const perTurn = { least: 250, share: 1 / 50 }
 
-/** The milliseconds for which so many refusals wait. */
-export const delayRefusals = (count: number): number => Math.min(maxPeriodMs, minPeriodMs + msPerRefusal * count)
-
 export class PacedRefusals {
   readonly #after: (ms: number, action: () => void) => void
   /** The refusals of this period. */
@@ -40,7 +37,7 @@ export class PacedRefusals {
 
   #endPeriod(): void {
     const isGiving = this.#due.length > 0
-    this.#periodMs = delayRefusals(this.#delayed.length)
+    this.#periodMs = Math.min(maxPeriodMs, minPeriodMs + msPerRefusal * this.#delayed.length)
     this.#due = this.#due.concat(this.#delayed.splice(0))
     this.#count = 0
     if (!isGiving) this.#giveSome()

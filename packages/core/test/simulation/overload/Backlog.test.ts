@@ -47,18 +47,3 @@ it.each([1000, 2000])("nor do bursts amid steady calls, which never leave the qu
   assert.isBelow(admitted[1]!, 200)
   assert.deepStrictEqual(admitted.slice(9), [200, 200, 200])
 })
-
-// fails-with: estimate-sheds-a-possible-burst
-it.each([true, false])("a growing queue is shed only if shedding may begin (%s)", (mayBegin) => {
-  let now = 0
-  const backlog = new Backlog(1 / 10, () => now)
-  const open: Array<number> = []
-  let refused = 0
-  for (; now < 5000; now += 10) {
-    const numbers = [1, 2, 3, 4, 5].map(() => backlog.enter(now, 5000, mayBegin))
-    refused += numbers.filter((number) => number === 0).length
-    open.push(...numbers.filter((number) => number > 0))
-    backlog.leave(open.shift()!, true)
-  }
-  assert.strictEqual(refused > 0, mayBegin)
-})

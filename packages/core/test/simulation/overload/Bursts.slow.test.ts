@@ -69,8 +69,7 @@ it("1,000 waiters without wait all get the lock, in the order of their tokens", 
   assert.deepStrictEqual(tokens, tokens.toSorted((a, b) => a - b))
 })
 
-// fails-with: held-back-lock-ignores-its-wait, held-back-lock-keeps-its-deadline, patience-exceeds-the-longest-call
-it.each([5000, 60_000])("1,000 locks in ten turns are all taken, in 8 s of CPU time and with a timeout of %d", (ms) => {
+it.each([10_000, 60_000])("1,000 locks in ten turns are all taken, in 8 s of CPU time and with a timeout of %d", (ms) => {
   const { cluster, nodes } = new Load(1, 1)
   const node = nodes[0]!
   const work = Effect.sync(() => cluster.node(node).host!.work(8))

@@ -4,7 +4,6 @@ import { assert, it } from "@effect/vitest"
 import { Clock, Effect, Fiber, Random } from "effect"
 import { locksOver } from "../../../src/recipes/Locks.ts"
 import { Queues } from "../../../src/recipes/Queues.ts"
-import { LocalWaiters } from "../../../src/recipes/waiting/LocalWaiters.ts"
 import { drawJitterMs } from "../../../src/recipes/waiting/WaitJitter.ts"
 import { TimeSkips } from "../../../src/TimeSkips.ts"
 import { Load } from "./Load.ts"
@@ -26,7 +25,6 @@ it("a semaphore's queue is not read for a waiter that is behind enough others of
   cluster.until("all turns", () => holders === 14)
 })
 
-// fails-with: earlier-writes-shed-a-burst-of-locks
 it("a burst of waiters succeeds although a node that is short of CPU time refuses their first attempts", () => {
   const { cluster, nodes: [id] } = new Load(1, 1)
   const kv = cluster.call(id!, DistKv.use(Effect.succeed))
@@ -38,8 +36,7 @@ it("a burst of waiters succeeds although a node that is short of CPU time refuse
   assert.deepStrictEqual(new Set(cluster.call(id!, holds)), new Set([true]))
 })
 
-// fails-with: doomed-waiters-all-enter
-it("after many have given up, waiters queue in their process, in order and for their whole wait", () => {
+it("after many have given up, waiters still queue in the store, in order and for their whole wait", () => {
   const { cluster, nodes: [id] } = new Load(20, 1)
   const kv = cluster.call(id!, DistKv.use(Effect.succeed))
   const countEntries = (): number => cluster.call(id!, kv.list({ prefix: "lock/shop/" })).entries.length
@@ -55,7 +52,8 @@ it("after many have given up, waiters queue in their process, in order and for t
   for (let i = 0; i < 32; i++) queue(-1, 100)
   cluster.run(500)
   const waiters = [1, 2, 3, 4, 5, 6].map((n) => queue(n, n % 2 === 0 ? 60_000 : undefined))
-  assert.strictEqual(countEntries(), 3)
+  cluster.run(100)
+  assert.strictEqual(countEntries(), 8)
   const began = cluster.now
   assert.strictEqual(
     cluster.call(id!, Effect.flip(kv.withLock("shop", { wait: 300 })(Effect.void)))._tag,
@@ -65,26 +63,6 @@ it("after many have given up, waiters queue in their process, in order and for t
   cluster.call(id!, Fiber.interruptAll([waiters[3]!, holder]))
   cluster.run(2000)
   assert.deepStrictEqual([order, countEntries()], [[0, 1, 2, 3, 5, 6], 0])
-})
-
-// fails-with: fast-nodes-hold-waiters-back
-it.each([
-  ["writes stay slow", 50, 50, 0, 14],
-  ["writes are fast", 5, 5, 0, 0],
-  ["writes become fast", 50, 5, 0, 6],
-  ["timeouts become rare", 50, 50, 11_000, 0]
-])("the number of waiters that are held back if %s", (...[_, beforeMs, afterMs, now, stillHeld]) => {
-  const waiters = new LocalWaiters()
-  const join = () => waiters.join("p", 1, 0)
-  const places = [join()]
-  waiters.noteEntry("p", beforeMs)
-  for (let i = 0; i < 32; i++) waiters.leave("p", join(), "timeout", 0)
-  places.push(...Array.from({ length: 23 }, join))
-  for (const place of places.slice(0, 8)) {
-    waiters.noteEntry("p", afterMs)
-    waiters.leave("p", place, "granted", now)
-  }
-  assert.strictEqual(places[0]!.line.held.size, stillHeld)
 })
 
 it.effect.each([

@@ -41,7 +41,7 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
   --keys LIST      growth, ttl, etcd, redis: numbers of keys; client: number of idle watches; workflows, jobs: the backlog
   --voters LIST    failover: sizes of the clusters (default 3,5)
   --factors LIST   overload: multiples of the capacity (default 1,3,10)
-  --millicores N   overload: each node's CPU quota (default 200, at least 50)
+  --millicores N   overload: each node's CPU quota (default 500, at least 50)
   --chart FILE     overload: measure nothing, but print the saved rows of earlier runs, and draw them as SVG
   --minutes N      start no further section after this time
   --writes N       history: number of writes (default 1.5 million)

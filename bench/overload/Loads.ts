@@ -96,6 +96,7 @@ export const loads: Readonly<Record<string, Load>> = {
 export const bursts: ReadonlyArray<{ readonly name: string; readonly count: number; readonly call: Load["call"] }> = [
   { name: "sets", count: 10_000, call: (kv, key) => kv.set(key, value) },
   { name: "lists", count: 200, call: list },
+  { name: "locks", count: 1000, call: (kv, key) => kv.withLock(key, () => {}) },
   { name: "waiters", count: 1000, call: (kv) => kv.withLock(oneKey, () => {}) }
 ]
 

@@ -21,9 +21,14 @@ export interface Play {
   readonly result: RowResult
   readonly say: (line: string) => void
   readonly fail: (...violations: ReadonlyArray<string>) => void
+  /** Reports a lack of progress, which fails the row only inside the envelope. */
+  readonly failIfPromised: (...violations: ReadonlyArray<string>) => void
 }
 
 type Observed = Pick<Stage, "bystanderMs" | "bystanderErrors" | "anonymousMiB">
+
+/** Progress is promised up to this load, with at least this CPU time. Beyond that, only safety is checked. */
+export const envelope = { factor: 3, millicores: 500 } as const
 
 /** Calls have this long to end, and a backlog to drain. */
 const limitMs = 60_000
@@ -104,58 +109,76 @@ const playRetries = async (play: Play, load: Load, { perSecond }: Speed): Promis
   const course = `the backlog went from ${whole(backlog)} to ${whole(left)} in ${
     whole((performance.now() - began) / 1000)
   } s`
-  if (left > usual) play.fail(`retries keep the overload alive: ${course}`)
+  if (left > usual) play.failIfPromised(`retries keep the overload alive: ${course}`)
   return { outcome: `retries: ${course}; errors: ${formatErrors((await settle(play)).errors)}` }
 }
 
-const playLoad = async (play: Play, load: Load): Promise<void> => {
+/** Returns the capacity, which may have grown. */
+const playStages = async (play: Play, load: Load, first: Speed, factors: ReadonlyArray<number>): Promise<Speed> => {
+  const { deployment, result, say } = play
+  let capacity = first
+  for (const factor of factors) {
+    const stage = await observe(play, load, playStage(play, load, capacity, factor))
+    result.stages.push(stage)
+    say(formatStage(stage))
+    const [death] = checkNodes(deployment)
+    if (death !== undefined) throw new Violation(`the row has ended early, because ${death}`)
+    play.failIfPromised(...await checkTickets(deployment))
+    // The nodes get faster as more code is compiled. An outdated capacity would make the next stage too easy.
+    const latest = stage.after ?? await measureCapacity(play, load)
+    if (latest.perSecond > capacity.perSecond) capacity = latest
+  }
+  return capacity
+}
+
+const measureCapacity = (play: Play, load: Load): Promise<Speed> =>
+  observe(play, load, measure(play, load, Math.min(4000, play.plan.stageMs)))
+
+/** `checkProgress` runs before the first stage beyond the envelope. */
+const playLoad = async (play: Play, load: Load, checkProgress: () => Promise<void>): Promise<void> => {
   const { deployment, fail, plan, result, say } = play
   await observe(play, load, measure(play, load, plan.warmUpMs))
   deployment.limitCpu(plan.millicores)
   // The warm-up leaves code to compile and a checkpoint to write, which would lower the capacity under the quota.
   await observe(play, load, measure(play, load, plan.warmUpMs / 3))
-  const measureCapacity = (): Promise<Speed> => observe(play, load, measure(play, load, Math.min(4000, plan.stageMs)))
-  let capacity = await measureCapacity()
-  say(
-    `capacity ${whole(capacity.perSecond)}/s at ${whole(capacity.meanMs)} ms; errors: ${formatErrors(capacity.errors)}`
-  )
-  if (capacity.perSecond === 0) throw new Violation("no call of the waiting callers succeeded")
-  for (const factor of plan.factors) {
-    const stage = await observe(play, load, playStage(play, load, capacity, factor))
-    result.stages.push(stage)
-    say(formatStage(stage))
-    if (checkNodes(deployment).length > 0) return
-    fail(...await checkTickets(deployment))
-    // The nodes get faster as more code is compiled. An outdated capacity would make the next stage too easy.
-    const latest = stage.after ?? await measureCapacity()
-    if (latest.perSecond > capacity.perSecond) capacity = latest
-  }
+  const first = await measureCapacity(play, load)
+  say(`capacity ${whole(first.perSecond)}/s at ${whole(first.meanMs)} ms; errors: ${formatErrors(first.errors)}`)
+  if (first.perSecond === 0) throw new Violation("no call of the waiting callers succeeded")
+  const capacity = await playStages(play, load, first, plan.factors.filter((factor) => factor <= envelope.factor))
   const { outcome } = await observe(play, load, playRetries(play, load, capacity))
   result.outcomes.push(outcome)
   say(outcome)
+  await checkProgress()
+  const beyond = { ...play, failIfPromised: (...texts: ReadonlyArray<string>) => texts.forEach(say) }
+  await playStages(beyond, load, capacity, plan.factors.filter((factor) => factor > envelope.factor))
   deployment.limitCpu(null)
   fail(...await checkWrites(deployment, load))
 }
 
-const playBursts = async ({ deployment, fail, result, say }: Play): Promise<void> => {
+const playBursts = async ({ deployment, failIfPromised, plan, result, say }: Play): Promise<void> => {
+  deployment.limitCpu(plan.millicores)
   for (const [index, { count, name }] of bursts.entries()) {
     const began = performance.now()
     const { errors, good } = (await ask(deployment.callers.slice(0, 1), "burst", index))[0]!
     const outcome = `${whole(good)} of ${whole(count)} ${name} succeeded in ${whole(performance.now() - began)} ms`
     result.outcomes.push(outcome)
     say(outcome)
-    if (good < count) fail(`a burst of ${name} had errors: ${formatErrors(errors)}`)
+    if (good < count) failIfPromised(`a burst of ${name} had errors: ${formatErrors(errors)}`)
   }
 }
 
-export const playRow = async (play: Play, load: string): Promise<void> => {
-  const { deployment, fail } = play
+export const playRow = async (given: Omit<Play, "failIfPromised">, load: string): Promise<void> => {
+  const { deployment, fail, plan, say } = given
+  const failIfPromised: Play["fail"] = plan.millicores >= envelope.millicores ? fail : (...texts) => texts.forEach(say)
+  const play: Play = { ...given, failIfPromised }
   try {
     const isHeld = deployment.kv && await holdLock(deployment.kv)
-    await (load === "bursts" ? playBursts(play) : playLoad(play, loads[load]!))
-    fail(...await checkTickets(deployment))
-    if (await isHeld?.() === false) fail("the bystander lost its lock")
-    if ((await ask(deployment.callers, "hasLostLock")).includes(true)) fail("a loaded handle lost its lock")
+    const checkProgress = async (): Promise<void> => {
+      failIfPromised(...await checkTickets(deployment))
+      if (await isHeld?.() === false) failIfPromised("the bystander lost its lock")
+      if ((await ask(deployment.callers, "hasLostLock")).includes(true)) failIfPromised("a loaded handle lost its lock")
+    }
+    await (load === "bursts" ? playBursts(play).then(checkProgress) : playLoad(play, loads[load]!, checkProgress))
   } finally {
     fail(...checkNodes(deployment))
   }

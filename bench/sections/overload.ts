@@ -8,7 +8,7 @@ import { type Options, select } from "../Options.ts"
 import { type Setup, withDeployment } from "../overload/Deployment.ts"
 import { chartedRows, conclude, makeChart, type RowResult } from "../overload/Figures.ts"
 import { rowNames, type Way } from "../overload/Loads.ts"
-import { type Plan, type Play, playRow } from "../overload/Row.ts"
+import { envelope, type Plan, type Play, playRow } from "../overload/Row.ts"
 import { plot } from "../report/Plot.ts"
 import { readReport, reporter, resultsFolder } from "../report/Report.ts"
 import { type Testbed, withTestbed } from "../Rounds.ts"
@@ -38,7 +38,7 @@ const prepareProject = async (folder: string, { against, packed }: Options): Pro
 
 const runRow = async (setup: Setup, plan: Plan, logs: string): Promise<RowResult> => {
   const { folder, load, way } = setup
-  const conditions = load === "bursts" ? "no quota" : `${plan.millicores / 1000} cores, ${plan.stageMs / 1000} s`
+  const conditions = `${plan.millicores / 1000} cores${load === "bursts" ? "" : `, ${plan.stageMs / 1000} s`}`
   const result: RowResult = { row: `${way}/${load}`, conditions, stages: [], outcomes: [], violations: [] }
   const say: Play["say"] = (line) => console.error(`${result.row}: ${line}`)
   const fail: Play["fail"] = (...violations) => {
@@ -56,7 +56,8 @@ const runRow = async (setup: Setup, plan: Plan, logs: string): Promise<RowResult
 }
 
 const run = async (testbed: Testbed, options: Options): Promise<void> => {
-  const { quick, factors = quick ? [3] : [1, 3, 10], millicores = 200, seconds = quick ? 1 : 20 } = options
+  const { quick, factors = quick ? [3] : [1, 3, 10], millicores = envelope.millicores, seconds = quick ? 1 : 20 } =
+    options
   const warmUpMs = 1000 * (options.warmUp ?? Math.min(15, seconds))
   const plan: Plan = { factors, millicores, stageMs: 1000 * seconds, warmUpMs }
   const hasEtcd = readEtcdVersion() !== undefined

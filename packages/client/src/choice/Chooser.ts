@@ -67,7 +67,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   #sweepDueAt: number | null = null
   #wasExcused = false
   #wasServed = false
-  #isStarved = false
+  #lacksNode = false
   #isClosed = false
 
   constructor(
@@ -248,7 +248,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     const node = this.#wasServed || !this.#nodes.awaitsFirst(now) ? findNext(call, all, now) : null
     if (node === null || Nodes.rank(node, call.job.needsLeader, now) >= unfit) {
       if (isRefused(call, node, this.#nodes, now)) return this.#finish(call, call.failure, undefined)
-      this.#isStarved = true
+      this.#lacksNode = true
     }
     if (now < call.pausedUntil) {
       if (call.pausedUntil >= call.deadline && call.attempts.length === 0) this.#finish(call, call.failure, undefined)
@@ -356,10 +356,10 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     for (const node of lateMs > pauseMs ? this.#nodes.all : []) node.excuse(lateMs)
     this.#shedding.sweep(this.#nodes.all, now, (call) => this.#begin(call, now))
     if (!this.#wasExcused) {
-      this.#isStarved = false
+      this.#lacksNode = false
       for (const call of this.#calls) if (call.dueAt <= now) this.#advance(call, now)
       const isActive = this.#calls.size > 0 || now - this.#startedAt < activeMs
-      this.#nodes.tend(now, { isActive, livesOn: this.#started > 2, isStarved: this.#isStarved })
+      this.#nodes.tend(now, { isActive, livesOn: this.#started > 2, lacksNode: this.#lacksNode })
     }
     if (this.#calls.size > 0 || this.#nodes.isConnecting) this.#planSweep(now)
     else this.#sweepDueAt = null

@@ -33,7 +33,7 @@ export interface Demand {
   /** The client has made more than one call. */
   readonly livesOn: boolean
   /** A call waits because no node can serve it. */
-  readonly isStarved: boolean
+  readonly lacksNode: boolean
 }
 
 const servesAll = (node: KnownNode<Probed>, now: number): boolean =>
@@ -114,12 +114,12 @@ export class Nodes<L extends Probed> {
     for (const node of this.all) this.#giveUpIfStuck(node, now, demand.isActive, serving.length > 0)
     this.#dropUnused(now)
     if (!demand.isActive) return
-    if (demand.isStarved) this.#addSpare(now)
+    if (demand.lacksNode) this.#addSpare(now)
     else if (serving.length > 0) this.#sparePauseMs = leastPatienceMs
-    if (!demand.livesOn && !demand.isStarved) return
+    if (!demand.livesOn && !demand.lacksNode) return
     const leader = serving.find((node) => node.role === "leader" && !node.isAvoided(now))
     // A busy leader's reads go to the followers too, so those must be known.
-    if (leader === undefined || leader.isBusy(now)) this.#survey(now, demand.isStarved)
+    if (leader === undefined || leader.isBusy(now)) this.#survey(now, demand.lacksNode)
     // Over HTTP, a node does not say by itself that it no longer leads.
     else if (this.all.length > 1) leader.probe(now, surveyMs)
     for (const source of this.#sources) {
@@ -133,11 +133,11 @@ export class Nodes<L extends Probed> {
     for (const node of this.all) node.close()
   }
 
-  #survey(now: number, isStarved: boolean): void {
+  #survey(now: number, lacksNode: boolean): void {
     for (const node of this.all) {
-      const retryMs = Math.min(isStarved ? urgentRetryMs : mostRetryMs, firstRetryMs * 2 ** (node.failures - 1))
+      const retryMs = Math.min(lacksNode ? urgentRetryMs : mostRetryMs, firstRetryMs * 2 ** (node.failures - 1))
       if (node.failure !== null) node.probe(now, retryMs)
-      else if (node.role === "leaderless") node.probe(now, isStarved ? node.patienceMs : urgentRetryMs)
+      else if (node.role === "leaderless") node.probe(now, lacksNode ? node.patienceMs : urgentRetryMs)
       else if (this.all.length > 1) node.probe(now, surveyMs)
     }
   }

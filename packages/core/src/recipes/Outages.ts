@@ -3,24 +3,24 @@ import { Effect, Stream } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import type { ServiceError } from "../DistKvError.ts"
 import type { WatchMessage, WatchRange } from "../DistKvWatch.ts"
-import { pauseAfter } from "./Store.ts"
+import { isTransient, retry } from "./Retry.ts"
+import { choosePause } from "./Store.ts"
 
 /**
  * Repeats a call until it succeeds, or fails in a way that waiting cannot mend. It also repeats after `OutcomeUnknown`,
  * so the call must be safe to repeat. The pauses are always interruptible.
  */
-export const untilAvailable = Effect.fnUntraced(function*<A, E extends ServiceError>(
+export const untilAvailable = <A, E extends ServiceError>(
   kv: DistKv["Service"],
   call: Effect.Effect<A, E>
-): Effect.fn.Return<A, E> {
-  for (let isFirst = true;; isFirst = false) {
-    const result = yield* Effect.result(call)
-    if (result._tag === "Success") return result.success
-    const error = result.failure
-    yield* Effect.interruptible(error._tag === "StorageFull" ? Effect.sleep("1 second") : pauseAfter(kv, error))
-    if (isFirst) yield* Effect.logWarning(`retrying a call of distkv until it succeeds: ${error.message}`)
-  }
-})
+): Effect.Effect<A, E> =>
+  retry(call, {
+    store: kv,
+    isInterruptible: true,
+    pauseMs: (error) => isTransient(error) || error._tag === "StorageFull" ? choosePause(error) : null,
+    onPause: ({ message }, failures) =>
+      failures > 1 ? Effect.void : Effect.logWarning(`retrying a call of distkv until it succeeds: ${message}`)
+  })
 
 /**
  * Watches a range, and starts again if the watch fails, for example with `Compacted`. So changes may be missing before

@@ -1,7 +1,8 @@
 /** Work of many steps, such as deleting a large range, can itself overload a node. It then slows down. */
-import { Duration, Effect, Result } from "effect"
+import { Duration, Effect } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import type { Overloaded } from "../DistKvError.ts"
+import { retry } from "./Retry.ts"
 import { choosePause, now } from "./Store.ts"
 
 /** The time for which one step is repeated, unless the caller has chosen another. */
@@ -25,27 +26,22 @@ interface Repeating<E> extends Pick<StepRetry, "timeout"> {
 const isOverloaded = (error: { readonly _tag: string }): error is Overloaded => error._tag === "Overloaded"
 
 /** Repeats a call while it is refused with `Overloaded`. That is safe for any write, since it has changed nothing. */
-export const retryStep = Effect.fnUntraced(function*<A, E extends { readonly _tag: string }>(
+export const retryStep = <A, E extends { readonly _tag: string }>(
   call: Effect.Effect<A, E>,
   { isRepeated = isOverloaded, onWait, timeout }: Repeating<NoInfer<E>> = {}
-): Effect.fn.Return<A, E> {
-  const deadline = (yield* now) + Duration.toMillis(timeout ?? stepRetryMs)
-  while (true) {
-    const result = yield* Effect.result(call)
-    if (Result.isSuccess(result)) return result.success
-    const error = result.failure
-    const pauseMs = isOverloaded(error) ? choosePause(error) : outagePauseMs
-    if (!isRepeated(error) || (yield* now) + pauseMs >= deadline) return yield* Effect.fail(error)
-    onWait?.(error)
-    yield* Effect.sleep(pauseMs)
-  }
-})
+): Effect.Effect<A, E> =>
+  Effect.flatMap(now, (at) =>
+    retry(call, {
+      deadline: at + Duration.toMillis(timeout ?? stepRetryMs),
+      pauseMs: (error) => !isRepeated(error) ? null : isOverloaded(error) ? choosePause(error) : outagePauseMs,
+      onPause: (error) => Effect.sync(() => onWait?.(error))
+    }))
 
 /** Applies `retryStep` to each call by itself, for steps that consist of several calls and count what they did. */
-export const withStepRetries = (kv: DistKv["Service"], retry?: StepRetry): DistKv["Service"] => ({
+export const withStepRetries = (kv: DistKv["Service"], stepRetry?: StepRetry): DistKv["Service"] => ({
   ...kv,
-  list: (options) => retryStep(kv.list(options), retry),
-  getMany: (keys, options) => retryStep(kv.getMany(keys, options), retry),
-  txn: (txn, options) => retryStep(kv.txn(txn, options), retry),
-  deleteRange: (options) => retryStep(kv.deleteRange(options), retry)
+  list: (options) => retryStep(kv.list(options), stepRetry),
+  getMany: (keys, options) => retryStep(kv.getMany(keys, options), stepRetry),
+  txn: (txn, options) => retryStep(kv.txn(txn, options), stepRetry),
+  deleteRange: (options) => retryStep(kv.deleteRange(options), stepRetry)
 })

@@ -1,9 +1,10 @@
 /** The calls that recipes are built on, and how recipes retry them. */
-import { Cause, Clock, Effect, Result } from "effect"
+import { Cause, Clock, Effect } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import type { ServiceError } from "../DistKvError.ts"
 import { maxTimerMs, monotonicMs } from "../domain/Milliseconds.ts"
 import { warnSparingly } from "../requests/Warnings.ts"
+import { isTransient, retry, sleepUnlessStopped } from "./Retry.ts"
 
 export type Store = Pick<DistKv["Service"], "list" | "entries" | "txn" | "watch" | "leases" | "stopped">
 
@@ -18,21 +19,6 @@ export const sleepUntil = (deadline: () => number): Effect.Effect<void> =>
     return Effect.flatMap(Effect.sleep(Math.min(Math.ceil(left), maxTimerMs)), () => sleepUntil(deadline))
   })
 
-/** For a remote client, `Shutdown` and `StorageFailed` concern one node. `stopped` tells whether they are final. */
-const transient: ReadonlySet<ServiceError["_tag"]> = new Set([
-  "NoLeader",
-  "DeadlineExceeded",
-  "Overloaded",
-  "OutcomeUnknown",
-  "SessionExpired",
-  "Compacted",
-  "Shutdown",
-  "StorageFailed"
-])
-
-/** True if a later attempt may succeed. */
-export const isTransient = ({ _tag }: ServiceError): boolean => transient.has(_tag)
-
 /** True if the server does not know the caller's credentials. They may be replaced, as when a token is rotated. */
 export const isUnauthorized = (error: ServiceError): boolean =>
   error._tag === "Unauthorized" || ("denied" in error && error.denied === "Unauthorized")
@@ -44,14 +30,6 @@ const refusedPauseMs = 1000
 export const choosePause = (error: ServiceError): number =>
   error._tag === "Overloaded" ? Math.max(pauseMs, error.retryAfterMs) : isTransient(error) ? pauseMs : refusedPauseMs
 
-/** Fails with the error as soon as the store has stopped. */
-export const sleepUnlessStopped = <E>(
-  kv: { readonly stopped: Effect.Effect<void, unknown> },
-  error: E,
-  ms: number
-): Effect.Effect<void, E> =>
-  Effect.raceFirst(Effect.andThen(Effect.exit(kv.stopped), Effect.fail(error)), Effect.sleep(ms))
-
 /** Pauses before another attempt. Fails with the error if no attempt can succeed. */
 export const pauseAfter = <E extends ServiceError>(kv: Store, error: E): Effect.Effect<void, E> =>
   isTransient(error) ? sleepUnlessStopped(kv, error, choosePause(error)) : Effect.fail(error)
@@ -61,23 +39,22 @@ export const pauseAsHolder = <E extends ServiceError>(kv: Store, error: E): Effe
   isUnauthorized(error) ? sleepUnlessStopped(kv, error, refusedPauseMs) : pauseAfter(kv, error)
 
 /** Repeats an idempotent call until the deadline. Each attempt gets the time that is left. */
-export const retryUntil = Effect.fnUntraced(function*<A, E extends ServiceError>(
+export const retryUntil = <A, E extends ServiceError>(
   kv: Store,
   deadline: number,
   call: (timeout: number) => Effect.Effect<A, E>
-): Effect.fn.Return<A, E> {
-  let unknown: E | null = null
-  while (true) {
-    const result = yield* Effect.result(call(Math.max(1, Math.floor(deadline - (yield* now)))))
-    if (Result.isSuccess(result)) return result.success
-    const error = result.failure
-    if (error.applied === "unknown") unknown = error
+): Effect.Effect<A, E> =>
+  Effect.suspend(() => {
+    let unknown: E | null = null
+    const findPause = (error: E): number | null => {
+      if (error.applied === "unknown") unknown = error
+      return isTransient(error) ? choosePause(error) : null
+    }
+    const attempt = Effect.flatMap(now, (at) => call(Math.max(1, Math.floor(deadline - at))))
     // An earlier attempt may have taken effect, even if the last one did not.
-    const reported = isTransient(error) ? unknown ?? error : error
-    if ((yield* now) + choosePause(error) >= deadline) return yield* Effect.fail(reported)
-    yield* Effect.mapError(pauseAfter(kv, error), () => reported)
-  }
-})
+    const report = (error: E): E => isTransient(error) ? unknown ?? error : error
+    return Effect.mapError(retry(attempt, { deadline, pauseMs: findPause, store: kv }), report)
+  })
 
 const maxRestartMs = 5000
 
@@ -97,13 +74,12 @@ export const keepFollowing = Effect.fnUntraced(function*<E extends ServiceError,
     return Effect.logInfo(`${title} follows the store again`)
   })
   const logDefect = (defect: unknown) => Effect.logError(`${title} no longer follows the store`, Cause.die(defect))
-  while (true) {
-    const result = yield* Effect.result(Effect.tapDefect(task(recovered), logDefect))
-    if (Result.isSuccess(result)) return
-    const error = result.failure
-    if (failures++ === 0) {
-      yield* warnSparingly(kv, "outdated", `${title} is out of date until the store serves it again: ${error.message}`)
-    }
-    yield* sleepUnlessStopped(kv, error, Math.min(pauseMs * 2 ** failures, maxRestartMs))
-  }
+  yield* retry(Effect.suspend(() => Effect.tapDefect(task(recovered), logDefect)), {
+    store: kv,
+    pauseMs: () => Math.min(pauseMs * 2 ** ++failures, maxRestartMs),
+    onPause: ({ message }) =>
+      failures > 1
+        ? Effect.void
+        : warnSparingly(kv, "outdated", `${title} is out of date until the store serves it again: ${message}`)
+  })
 })

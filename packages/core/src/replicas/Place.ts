@@ -15,7 +15,7 @@ import { hasLeader } from "./Presence.ts"
 
 /** True if this node has a leader, and its membership is the committed one as far as it can know. */
 export const isCurrent = (node: NodeState): boolean =>
-  hasLeader(node) && !node.memberships.isChanging && node.commit >= node.backlog.committed
+  hasLeader(node) && !node.memberships.isChanging && node.commit >= node.commitLag.committed
 
 const isPlaced = (node: NodeState, expect: number): boolean => {
   const { id, membership } = node

@@ -16,7 +16,7 @@ export const makeReportLog = (node: NodeState): (status: ReplicaStatus) => Effec
   // A replica that catches up passes changes that others have logged long ago.
   let changeCount: number | null = null
   return Effect.fnUntraced(function*({ changeCount: count, changes, otherClusters, waiting }: ReplicaStatus) {
-    const isCurrent = node.leader !== null && node.commit >= node.backlog.committed
+    const isCurrent = node.leader !== null && node.commit >= node.commitLag.committed
     if (changeCount !== null && count > changeCount) {
       for (const change of changes.slice(changeCount - count)) yield* Effect.logInfo(describeChange(change))
     }

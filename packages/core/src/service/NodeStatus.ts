@@ -22,14 +22,14 @@ const roleName = (node: NodeState): RoleName => {
 }
 
 export const readiness = (node: NodeState, failed: boolean, closing: boolean): Readiness => {
-  const { backlog, commit, machine: { applied }, parts } = node
+  const { commitLag, commit, machine: { applied }, parts } = node
   const now = parts.clock()
   return {
     leader: node.role === "Leader"
       ? now < (parts.permit?.endIn(node.term) ?? Number.POSITIVE_INFINITY)
       : node.leader !== null && now - node.election.leaderContactAt < parts.electionTimeout,
     applied: node.receiving.progress === null && node.receiving.room.discardedFor === null &&
-      parts.permit?.awaitsComparison !== true && backlog.isWithin(parts.electionTimeout, commit, applied, now),
+      parts.permit?.awaitsComparison !== true && commitLag.isWithin(parts.electionTimeout, commit, applied, now),
     storage: !failed && !node.diskSpace.isFull && !node.diskSpeed.isStalled,
     open: !closing,
     member: node.ownMembership.refused === null && node.ownMembership.isCommittedMember(node.id),
@@ -89,7 +89,7 @@ export const readStatus = (
   role: roleName(node),
   term: node.term,
   leader: node.leader,
-  commit: Math.max(node.commit, node.backlog.committed) as LogIndex,
+  commit: Math.max(node.commit, node.commitLag.committed) as LogIndex,
   applied: node.machine.applied,
   revision: node.machine.revision,
   failureTolerance: report?.failureTolerance ?? null,

@@ -3,6 +3,7 @@
  * the state, and change in the same txn. A reply is also guarded by the lock of its shard.
  */
 import { type Entry, Guard, type Guards, type InvalidRequest, Op, type Ops } from "@distkv/core"
+import { isTransient } from "@distkv/core/internal"
 import { Array as Arr, Effect, Schedule } from "effect"
 import { sortable } from "../internal/Keys.ts"
 import { toJson } from "../internal/Refusals.ts"
@@ -131,15 +132,6 @@ const refusalOf = Effect.fnUntraced(function*({ kv }: Records, conditions: Reado
   })
 })
 
-const transient = new Set([
-  "NoLeader",
-  "DeadlineExceeded",
-  "Overloaded",
-  "OutcomeUnknown",
-  "SessionExpired",
-  "Shutdown"
-])
-
 /** True if the states show that an earlier attempt has saved the reply of a change. */
 const isSaved = Effect.fnUntraced(function*(
   { kv }: Records,
@@ -171,7 +163,7 @@ export const commit = Effect.fnUntraced(
     const patiently = <A, E extends { readonly _tag: string }>(call: Effect.Effect<A, E>): Effect.Effect<A, E> =>
       fence === null || !hasReply ? call : call.pipe(
         Effect.tapError(() => Effect.sync(() => isRepeated = true)),
-        Effect.retry({ while: ({ _tag }) => transient.has(_tag) && fence.isAlive(), schedule: Schedule.spaced(100) })
+        Effect.retry({ while: (error) => isTransient(error) && fence.isAlive(), schedule: Schedule.spaced(100) })
       )
     const plan = (entries: ReadonlyArray<Entry | StoredState | null | undefined>) =>
       Effect.forEach(requests, ([id, steps], i) => changeOf(keys, id, entries[i] ?? null, steps))

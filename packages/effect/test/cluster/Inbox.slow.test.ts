@@ -4,8 +4,8 @@ import { SimCluster } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Array as Arr, Context, Effect, Fiber, Layer, Random, Scope, Stream } from "effect"
 import { MessageStorage, ShardId, type Snowflake } from "effect/cluster"
-import { Backlog } from "../../src/cluster/backlog/Backlog.ts"
 import { makeFeed } from "../../src/cluster/backlog/Feed.ts"
+import { TodoIndex } from "../../src/cluster/backlog/TodoIndex.ts"
 import { makeInbox } from "../../src/cluster/Inbox.ts"
 import { layoutOf } from "../../src/cluster/Layout.ts"
 import { makeRecords } from "../../src/cluster/Records.ts"
@@ -157,12 +157,12 @@ const play = (seed: number, steps: number) => {
 }
 
 describe("the backlog", () => {
-  const put = (backlog: Backlog, n: number) =>
+  const put = (backlog: TodoIndex, n: number) =>
     backlog.put({ key: toKey(n), value: new Uint8Array(), createRevision: n, modRevision: n } as Entry)
   const toKey = (n: number) => `${keys.todo("s")}${"0".repeat(16)}/${n}`
 
   it("stays in order when entries come and go anywhere, and keeps only those of the last load", () => {
-    const backlog = new Backlog(keys.todos)
+    const backlog = new TodoIndex(keys.todos)
     const numbers = Arr.makeBy(500, (i) => 1 + (i * 37) % 500)
     for (const n of numbers) put(backlog, n)
     for (const n of numbers) if (n % 3 === 0) backlog.delete(toKey(n))

@@ -7,10 +7,10 @@ import type { Bytes, Request } from "../protocol/Bytes.ts"
 import { largestBudget } from "../protocol/MemoryBudget.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
 import type { EngineHost, EngineOptions, Writer } from "../state/EngineOptions.ts"
-import { type OutputKind, weigh } from "./Backlog.ts"
 import { type BatchOutput, Outbox } from "./Outbox.ts"
 import { resumeState, ServedClient, ServedReplica } from "./ServedClient.ts"
 import { ServedRuns } from "./ServedRuns.ts"
+import { type OutputKind, weigh } from "./UnreadOutput.ts"
 
 /** What a delivery of a shared message adds to the size of a batch. */
 const referenceBytes = 64
@@ -26,7 +26,7 @@ export class Clients implements Omit<EngineHost, "log"> {
   readonly #replicas = new Map<number, ServedReplica>()
   /** The clients that can run a request, in the order of their turns. */
   #ready = new Set<ServedClient>()
-  /** Those that could, but wait for a `Backlog`. Only a packet can end that wait, so each batch looks again. */
+  /** Those that could, but wait for a `UnreadOutput`. Only a packet can end that wait, so each batch looks again. */
   readonly #heldBack = new Set<ServedClient>()
   #running: ServedClient | undefined
   /** The engine must not be called from its own callbacks, so these are disconnected before its next request. */

@@ -3,9 +3,9 @@ import type { Hello, Open, Output, PublishedRange } from "../forwarding/Messages
 import type { StoredClient } from "../keyspace/RunTable.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import type { ClientState } from "../state/ClientState.ts"
-import { Backlog, type Unread } from "./Backlog.ts"
 import { PublishedMessages } from "./PublishedMessages.ts"
 import type { UnconfirmedReplies } from "./UnconfirmedReplies.ts"
+import { type Unread, UnreadOutput } from "./UnreadOutput.ts"
 
 /** The clients behind one channel. */
 export class ServedReplica {
@@ -13,7 +13,7 @@ export class ServedReplica {
   /** Undefined if it runs 0.5.0. */
   readonly hello: Hello | undefined
   readonly clients: Set<ServedClient> = new Set()
-  readonly backlog: Backlog
+  readonly backlog: UnreadOutput
   /** Undefined if the replica needs a copy of a message for each receiver. */
   readonly published: PublishedMessages | undefined
 
@@ -21,7 +21,7 @@ export class ServedReplica {
   constructor(channel: number, hello: Hello | undefined, clientBytes: number) {
     this.channel = channel
     this.hello = hello
-    this.backlog = new Backlog(clientBytes, hello?.clientBytes)
+    this.backlog = new UnreadOutput(clientBytes, hello?.clientBytes)
     this.published = hello?.takesPublished === true ? new PublishedMessages(hello.delivered) : undefined
   }
 }
@@ -41,7 +41,7 @@ export class ServedClient {
   input: "open" | "ended" | "left" = "open"
   readonly unread: Unread = { bytes: 0, sharedBytes: 0, unsentBytes: 0, isSubscriber: false }
   /** A replica that got a message of its last request while it was congested. */
-  congested: Backlog | undefined
+  congested: UnreadOutput | undefined
   /** These four become its next `Output`. */
   text: Bytes = ""
   published: Array<PublishedRange> | undefined

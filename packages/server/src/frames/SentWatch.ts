@@ -1,18 +1,16 @@
-/**
- * One watch of a session. It begins in a fiber, and then goes on with callbacks, because a waiting fiber takes several
- * times the memory of the watch itself.
- */
-import type { ServiceError, WatchRange } from "@distkv/core"
+/** One watch of a session. It begins in a fiber, and then goes on with callbacks. */
+import type { ServiceError, WatchMessage, WatchRange } from "@distkv/core"
 import type { WatchFeed } from "@distkv/core/internal"
 import { Effect, Exit, type Fiber, Stream } from "effect"
 import type { ReadAhead } from "../access/admission/ReadAhead.ts"
 import type { Ticket } from "../access/admission/Ticket.ts"
 import type { Context } from "./CallTable.ts"
 import type { SentStream, Source } from "./SentStream.ts"
+import { WatchSender } from "./WatchSender.ts"
 
 const ignore = (): void => undefined
 
-export class SentWatch implements Source {
+export class SentWatch extends WatchSender implements Source {
   readonly isEndless = true
   readonly stream: SentStream
   readonly #feed: WatchFeed
@@ -21,17 +19,14 @@ export class SentWatch implements Source {
   /** Gives back what the watch holds for reading the present entries. */
   #release: (() => void) | null = null
   #countsAsList = false
-  /** The timer for progress. It does nothing unless the watch waits for changes. */
-  #timer: NodeJS.Timeout | null = null
-  #timerMs = 0
   #isStarted = false
-  #isWaiting = false
 
   constructor(feed: WatchFeed, ticket: Ticket, makeStream: (source: Source) => SentStream) {
+    super(ticket.account)
     this.#feed = feed
     this.#ticket = ticket
     this.stream = makeStream(this)
-    if (feed.progressMs !== null) ticket.account.progressWatches++
+    this.open(feed)
   }
 
   /** A watch of the present entries of a `range` waits for its turn in `readAhead`. */
@@ -58,11 +53,6 @@ export class SentWatch implements Source {
     })
   }
 
-  /** The revision up to which everything is sent, if the watch waits for changes and the node can tell. */
-  findReached(): number | undefined {
-    return this.#isWaiting ? this.#feed.progress()?.revision : undefined
-  }
-
   /** A slow consumer must not keep the turns that the watches of a session share. */
   pause(): void {
     if (this.#release !== null) return this.#countAsList()
@@ -73,10 +63,7 @@ export class SentWatch implements Source {
   }
 
   stop(): void {
-    this.#isWaiting = false
-    if (this.#timer !== null) clearTimeout(this.#timer)
-    if (this.#feed.progressMs !== null) this.#ticket.account.progressWatches--
-    this.#feed.close()
+    this.close()
     this.#beginning?.interruptUnsafe()
   }
 
@@ -94,37 +81,19 @@ export class SentWatch implements Source {
   }
 
   readonly #ask = (): void => {
-    const { progressMs } = this.#feed
-    this.#isStarted = this.#isWaiting = true
-    if (progressMs !== null) this.#startTimer(this.#ticket.account.paceProgress(progressMs))
-    this.#feed.ask(this.#onNews)
+    this.#isStarted = true
+    this.awaitChanges()
   }
 
-  readonly #onNews = (): void => {
-    this.#isWaiting = false
-    try {
-      const taken = this.#feed.take()
-      if ("_tag" in taken) this.stream.end(Exit.fail(taken))
-      else this.stream.send(taken, this.#ask)
-    } catch (defect) {
-      // The node is in the middle of a turn, which must go on.
-      this.stream.end(Exit.die(defect))
-    }
+  protected send(messages: ReadonlyArray<WatchMessage>): void {
+    this.stream.send(messages, this.#ask)
   }
 
-  #startTimer(ms: number): void {
-    if (this.#timer !== null && ms === this.#timerMs) return void this.#timer.refresh()
-    if (this.#timer !== null) clearTimeout(this.#timer)
-    this.#timerMs = ms
-    this.#timer = setTimeout(() => this.#onQuiet(), ms).unref()
+  protected fail(error: ServiceError): void {
+    this.stream.end(Exit.fail(error))
   }
 
-  #onQuiet(): void {
-    if (!this.#isWaiting) return
-    const progress = this.#feed.progress()
-    if (progress === null) return void this.#timer!.refresh()
-    this.#isWaiting = false
-    this.#feed.withdraw()
-    this.stream.send([progress], this.#ask)
+  protected die(defect: unknown): void {
+    this.stream.end(Exit.die(defect))
   }
 }

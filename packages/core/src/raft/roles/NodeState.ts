@@ -26,7 +26,7 @@ import { RecentRevisions } from "../../store/keys/RecentRevisions.ts"
 import type { StateMachine } from "../../store/StateMachine.ts"
 import { DiskSpeed } from "../disks/DiskSpeed.ts"
 import type { Permit } from "../leases/Permit.ts"
-import { Backlog } from "../log/Backlog.ts"
+import { CommitLag } from "../log/CommitLag.ts"
 import { Durability, type Durable } from "../log/Durability.ts"
 import { lostByLeader } from "../log/LostByLeader.ts"
 import { type RaftLog, spareBytes } from "../log/RaftLog.ts"
@@ -136,7 +136,7 @@ export class NodeState {
   votedFor: NodeId | null
   leader: NodeId | null = null
   commit: LogIndex
-  readonly backlog = new Backlog()
+  readonly commitLag = new CommitLag()
   readonly recent = new RecentRevisions()
   readonly disk: Durability
   closing = false
@@ -236,14 +236,14 @@ export class NodeState {
    * state is then as stale as if it were cut off.
    */
   get isStalled(): boolean {
-    return this.backlog.measureStall(this.machine.applied) > stalledTimeouts * this.parts.electionTimeout &&
+    return this.commitLag.measureStall(this.machine.applied) > stalledTimeouts * this.parts.electionTimeout &&
       this.role !== "Leader"
   }
 
   /** The leader has committed up to `committed`. */
   heardCommit(committed: LogIndex): void {
     const { machine, now } = this
-    this.backlog.heard(committed, machine.applied, now)
+    this.commitLag.heard(committed, machine.applied, now)
     this.recent.note(now, machine.revision)
   }
 

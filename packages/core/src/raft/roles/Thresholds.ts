@@ -2,13 +2,17 @@
  * Items that wait until a rising number reaches their own. They are taken in the order of their numbers; the cost
  * depends on the items taken, not on those that still wait.
  */
+import { Heap } from "../../domain/order/Heap.ts"
+
+const isLess = (a: number, b: number): boolean => a < b
+
 export class Thresholds<A> {
-  /** The numbers waited for, as a min-heap. */
-  private heap: Array<number> = []
+  /** The numbers waited for. */
+  private heap = new Heap(isLess)
   private readonly waiting = new Map<number, Array<A>>()
 
   get isEmpty(): boolean {
-    return this.heap.length === 0
+    return this.waiting.size === 0
   }
 
   get size(): number {
@@ -24,14 +28,13 @@ export class Thresholds<A> {
       return
     }
     this.waiting.set(at, [item])
-    this.rise(at)
+    this.heap.add(at)
   }
 
   /** Takes all items that wait for `reached` or less. */
   reach(reached: number, take: (item: A) => void): void {
-    while (this.heap.length > 0 && this.heap[0]! <= reached) {
-      const at = this.heap[0]!
-      this.sink()
+    for (let at = this.heap.first; at !== undefined && at <= reached; at = this.heap.first) {
+      this.heap.removeAt(0)
       const items = this.waiting.get(at)!
       this.waiting.delete(at)
       for (const item of items) take(item)
@@ -45,42 +48,12 @@ export class Thresholds<A> {
       if (left.length > 0) this.waiting.set(at, left)
       else this.waiting.delete(at)
     }
-    // A sorted array is a heap.
-    this.heap = [...this.waiting.keys()].sort((a, b) => a - b)
+    this.heap = new Heap(isLess)
+    for (const at of this.waiting.keys()) this.heap.add(at)
   }
 
   clear(): void {
-    this.heap = []
+    this.heap = new Heap(isLess)
     this.waiting.clear()
-  }
-
-  private rise(at: number): void {
-    const { heap } = this
-    let place = heap.length
-    heap.push(at)
-    while (place > 0) {
-      const parent = (place - 1) >> 1
-      if (heap[parent]! <= at) break
-      heap[place] = heap[parent]!
-      place = parent
-    }
-    heap[place] = at
-  }
-
-  /** Removes the least number. */
-  private sink(): void {
-    const { heap } = this
-    const moved = heap.pop()!
-    if (heap.length === 0) return
-    let place = 0
-    while (true) {
-      let child = 2 * place + 1
-      if (child >= heap.length) break
-      if (child + 1 < heap.length && heap[child + 1]! < heap[child]!) child++
-      if (heap[child]! >= moved) break
-      heap[place] = heap[child]!
-      place = child
-    }
-    heap[place] = moved
   }
 }

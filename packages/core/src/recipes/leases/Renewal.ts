@@ -8,7 +8,8 @@ import type { LeaseNotFound, ReadError } from "../../DistKvError.ts"
 import type { Lease, Leases } from "../../DistKvLeases.ts"
 import { maxCallMs } from "../../domain/PeerMessage.ts"
 import { warnSparingly } from "../../requests/Warnings.ts"
-import { choosePause, isTransient, now, sleepUnlessStopped, sleepUntil } from "../Store.ts"
+import { isTransient, sleepUnlessStopped } from "../Retry.ts"
+import { choosePause, now, sleepUntil } from "../Store.ts"
 
 export interface Renewer {
   readonly leases: Pick<Leases, "keepAlive">

@@ -1,9 +1,10 @@
 /** Revokes a lease after its use. Others may be waiting for its keys, so one attempt is not enough. */
-import { Effect, Fiber, Result } from "effect"
+import { Effect, Fiber } from "effect"
 import type { DistKv } from "../../DistKv.ts"
 import type { ServiceError } from "../../DistKvError.ts"
 import { maxCallMs } from "../../domain/PeerMessage.ts"
-import { isTransient } from "../Store.ts"
+import { isTransient, retry } from "../Retry.ts"
+import { choosePause } from "../Store.ts"
 
 export interface Revoker {
   readonly leases: Pick<DistKv["Service"]["leases"], "revoke">
@@ -27,26 +28,29 @@ const firstPauseMs = 100
 const maxPauseMs = 1000
 
 /** Repeats a failed attempt. Returns the error that ended the attempts, or null if the lease is gone. */
-const revokeUntilDone = Effect.fnUntraced(function*(
+const revokeUntilDone = (
   { stopped }: Pick<Revoker, "stopped">,
   revoke: Revoke,
   mayRepeat: (error: ServiceError) => boolean,
   first: ServiceError
-): Effect.fn.Return<ServiceError | null> {
+): Effect.Effect<ServiceError | null> => {
   let timeout = firstTimeoutMs
-  let error = first
-  for (let pause = firstPauseMs; error._tag !== "LeaseNotFound"; pause = Math.min(2 * pause, maxPauseMs)) {
+  let last: ServiceError | undefined
+  const attempt = Effect.suspend((): Effect.Effect<ServiceError | null, ServiceError> => {
+    if (last === undefined) return Effect.fail(first)
+    if (last._tag !== "NoLeader") timeout = Math.min(timeout + firstTimeoutMs, maxCallMs)
+    return mayRepeat(last) ? Effect.as(revoke(timeout), null) : Effect.succeed(last)
+  })
+  const pauseMs = (error: ServiceError, failures: number): number | null => {
     const hasStopped = stopped === undefined && (error._tag === "Shutdown" || error._tag === "StorageFailed")
-    if (hasStopped || !isTransient(error)) return error
-    if (error._tag !== "NoLeader") timeout = Math.min(timeout + firstTimeoutMs, maxCallMs)
-    yield* Effect.sleep(Math.max(pause, error._tag === "Overloaded" ? error.retryAfterMs : 0))
-    if (!mayRepeat(error)) return error
-    const result = yield* Effect.result(revoke(timeout))
-    if (Result.isSuccess(result)) break
-    error = result.failure
+    if (hasStopped || !isTransient(last = error)) return null
+    return Math.max(choosePause(error), Math.min(firstPauseMs * 2 ** (failures - 1), maxPauseMs))
   }
-  return null
-})
+  return Effect.catch(
+    retry(attempt, { pauseMs }),
+    (error) => Effect.succeed(error._tag === "LeaseNotFound" ? null : error)
+  )
+}
 
 /** The reason why the lease may still exist; null if it is gone. */
 export type Revocation = Effect.Effect<string | null>

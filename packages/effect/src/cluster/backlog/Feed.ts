@@ -1,5 +1,5 @@
 /**
- * Keeps a `Backlog` equal to the store at one revision, with a watch. The watch starts at the first use, and again at
+ * Keeps a `TodoIndex` equal to the store at one revision, with a watch. The watch starts at the first use, and again at
  * the next use after it has failed.
  *
  * A read must find all that was saved before it, but a watch is silent about revisions that change other keys. If the
@@ -8,13 +8,13 @@
 import type { ServiceError, WatchMessage } from "@distkv/core"
 import { Cause, Context, Effect, Exit, Fiber, FiberSet, type Scope, Stream } from "effect"
 import type { Records } from "../Records.ts"
-import { Backlog } from "./Backlog.ts"
+import { TodoIndex } from "./TodoIndex.ts"
 
 type FeedError = ServiceError | Cause.TimeoutError
 
 export interface Feed {
   readonly records: Records
-  readonly backlog: Backlog
+  readonly backlog: TodoIndex
   /** The revision that the backlog shows; negative while it is not loaded. */
   readonly revision: () => number
   /** Waits until the backlog is loaded, and has all changes that were committed before this call. */
@@ -40,7 +40,7 @@ const limitWait = Effect.timeoutOrElse({
 })
 
 /** Returns the revision that the backlog shows afterwards. */
-const applyMessage = (backlog: Backlog, message: WatchMessage): number => {
+const applyMessage = (backlog: TodoIndex, message: WatchMessage): number => {
   if (message._tag === "Present") {
     for (const entry of message.entries) backlog.put(entry)
     return notLoaded
@@ -58,7 +58,7 @@ const applyMessage = (backlog: Backlog, message: WatchMessage): number => {
 export const makeFeed = Effect.fnUntraced(function*(records: Records): Effect.fn.Return<Feed, never, Scope.Scope> {
   const { keys, kv } = records
   const fork = yield* FiberSet.makeRuntime()
-  const backlog = new Backlog(keys.todos)
+  const backlog = new TodoIndex(keys.todos)
   const waiters = new Set<Waiter>()
   let revision = notLoaded
   let watching: Fiber.Fiber<void, ServiceError> | null = null

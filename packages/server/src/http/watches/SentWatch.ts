@@ -1,12 +1,10 @@
-/**
- * One watch of a stream. It begins in a fiber, and then goes on with callbacks, because a waiting fiber with its
- * `Stream` takes several times the memory of the watch itself.
- */
+/** One watch of a stream. It begins in a fiber, and then goes on with callbacks. */
 import { InvalidRequest, type ServiceError, type WatchMessage } from "@distkv/core"
-import type { Backend, ServedWatch, WatchFeed } from "@distkv/core/internal"
+import type { Backend, ServedWatch } from "@distkv/core/internal"
 import { Effect, Exit, Scope, Stream } from "effect"
 import type { Account } from "../../access/admission/Account.ts"
 import type { ReadAhead } from "../../access/admission/ReadAhead.ts"
+import { WatchSender } from "../../frames/WatchSender.ts"
 import type { OpenAnswer, Sent } from "../serving/OpenAnswer.ts"
 import type { Asked, Writer } from "./Writers.ts"
 
@@ -37,17 +35,12 @@ const inTurn = <E>(stream: ReadAhead, asked: Asked, messages: Stream.Stream<Watc
     )
   }))
 
-export class SentWatch {
+export class SentWatch extends WatchSender {
   readonly asked: Asked
   readonly #carrier: Carrier
-  /** Null before the beginning and after the end. */
-  #feed: WatchFeed | null = null
-  /** The timer for progress. It does nothing unless the watch waits for changes. */
-  #timer: NodeJS.Timeout | null = null
-  #timerMs = 0
-  #isWaiting = false
 
   constructor(carrier: Carrier, asked: Asked) {
+    super(carrier.account)
     this.#carrier = carrier
     this.asked = asked
   }
@@ -56,8 +49,7 @@ export class SentWatch {
   beginning(backend: Backend, served: Served): Stream.Stream<string, ServiceError> {
     const { id, options, range, resumedAt } = this.asked
     const feed = backend.feed(range, options, resumedAt === undefined ? served : { ...served, resumedAt })
-    if (!(feed instanceof InvalidRequest)) this.#feed = feed
-    if (this.#hasProgress) this.#carrier.account.progressWatches++
+    if (!(feed instanceof InvalidRequest)) this.open(feed)
     const all = feed instanceof InvalidRequest ? Stream.fail(feed) : feed.begin()
     const { stream } = served
     let hasBegun = id !== null
@@ -76,52 +68,22 @@ export class SentWatch {
   /** Called each time the client has room for more, from the end of the beginning on. */
   readonly goOn: Sent = (refusal) => {
     if (refusal !== null) return this.#carrier.end(Exit.fail(refusal))
-    const feed = this.#feed
-    if (feed === null) return this.#carrier.leave()
-    this.#isWaiting = true
-    if (feed.progressMs !== null) this.#startTimer(this.#carrier.account.paceProgress(feed.progressMs))
-    feed.ask(this.#onNews)
+    if (this.isOpen) this.awaitChanges()
+    else this.#carrier.leave()
   }
 
-  close(): void {
-    if (this.#timer !== null) clearTimeout(this.#timer)
-    if (this.#hasProgress) this.#carrier.account.progressWatches--
-    this.#feed?.close()
-    this.#feed = null
+  protected send(messages: ReadonlyArray<WatchMessage>): void {
+    this.#carrier.answer.send(this.#textOf(messages), this.goOn)
   }
 
-  get #hasProgress(): boolean {
-    return this.#feed !== null && this.#feed.progressMs !== null
-  }
-
-  #startTimer(ms: number): void {
-    if (this.#timer !== null && ms === this.#timerMs) return void this.#timer.refresh()
-    if (this.#timer !== null) clearTimeout(this.#timer)
-    this.#timerMs = ms
-    this.#timer = setTimeout(() => this.#onQuiet(), ms).unref()
-  }
-
-  readonly #onNews = (): void => {
-    this.#isWaiting = false
+  protected fail(error: ServiceError): void {
     const { answer, writer } = this.#carrier
-    try {
-      const taken = this.#feed!.take()
-      if (!("_tag" in taken)) return answer.send(this.#textOf(taken), this.goOn)
-      this.close()
-      answer.send(writer.failed(taken, this.asked.id), this.goOn)
-    } catch (defect) {
-      // The node is in the middle of a turn, which must go on.
-      this.#carrier.end(Exit.die(defect))
-    }
+    this.close()
+    answer.send(writer.failed(error, this.asked.id), this.goOn)
   }
 
-  #onQuiet(): void {
-    if (!this.#isWaiting) return
-    const progress = this.#feed!.progress()
-    if (progress === null) return void this.#timer!.refresh()
-    this.#isWaiting = false
-    this.#feed!.withdraw()
-    this.#carrier.answer.send(this.#textOf([progress]), this.goOn)
+  protected die(defect: unknown): void {
+    this.#carrier.end(Exit.die(defect))
   }
 
   #textOf(messages: ReadonlyArray<WatchMessage>): string {

@@ -35,7 +35,7 @@ const laggingBytes = 4 * readStepBytes
 /** A replica reports reading in steps, so an idle client may seem to have almost one of them unread. */
 export const weigh = ({ bytes, sharedBytes }: Unread): number => Math.max(bytes - sharedBytes - readStepBytes, 0)
 
-export class Backlog {
+export class UnreadOutput {
   /** With so much unread output, a client's requests wait, and a message closes it. */
   readonly maxUnreadBytes: number
   readonly #ownBytes: number

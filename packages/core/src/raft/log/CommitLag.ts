@@ -7,7 +7,7 @@
  */
 import type { LogIndex } from "../../domain/Position.ts"
 
-export class Backlog {
+export class CommitLag {
   /** The highest commit index received from a leader. */
   committed = 0 as LogIndex
   /** The commit index at `targetAt` (milliseconds, monotonic), which this node has yet to apply. */

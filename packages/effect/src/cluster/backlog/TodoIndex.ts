@@ -9,9 +9,9 @@
  * So a read touches only the entries that it returns.
  */
 import type { Entry } from "@distkv/core"
+import { Heap } from "@distkv/core/internal"
 import { textOf } from "../Failures.ts"
 import { idOf, parseTodo } from "../Layout.ts"
-import { Heap } from "./Heap.ts"
 
 export interface Todo {
   readonly key: string
@@ -59,7 +59,7 @@ const isOlder = (a: Todo, b: Todo): boolean =>
 const setIndex = (todo: Todo, index: number): void => void (todo.index = index)
 const setEntityIndex = (todo: Todo, index: number): void => void (todo.entityIndex = index)
 
-export class Backlog {
+export class TodoIndex {
   readonly listeners = new Set<Listener>()
   private readonly prefix: string
   private readonly todos = new Map<string, Todo>()
@@ -120,7 +120,7 @@ export class Backlog {
 
   /** Takes the oldest ready entries. They include those whose entity is unknown. Each must be given back. */
   take(selection: Selection, count: number): Array<Todo> {
-    const heaps = new Heap<Heap<Todo>>((a, b) => isOlder(a.first!, b.first!), () => {})
+    const heaps = new Heap<Heap<Todo>>((a, b) => isOlder(a.first!, b.first!))
     for (const heap of this.select(selection)) heaps.add(heap)
     const taken: Array<Todo> = []
     for (let heap = heaps.first; heap !== undefined && taken.length < count; heap = heaps.first) {

@@ -5,13 +5,24 @@ export class Heap<A> {
   private readonly moved: (element: A, index: number) => void
 
   /** `moved` reports each new index of an element, for `removeAt`. */
-  constructor(isBefore: (a: A, b: A) => boolean, moved: (element: A, index: number) => void) {
+  constructor(isBefore: (a: A, b: A) => boolean, moved: (element: A, index: number) => void = () => {}) {
     this.isBefore = isBefore
     this.moved = moved
   }
 
   get first(): A | undefined {
     return this.elements[0]
+  }
+
+  get size(): number {
+    return this.elements.length
+  }
+
+  /** Counts up to `most` elements that `isEarly`, which must hold for all before them too. It visits no others. */
+  countFirst(isEarly: (element: A) => boolean, most: number, index: number = 0): number {
+    if (most === 0 || index >= this.elements.length || !isEarly(this.elements[index]!)) return 0
+    const count = 1 + this.countFirst(isEarly, most - 1, 2 * index + 1)
+    return count + this.countFirst(isEarly, most - count, 2 * index + 2)
   }
 
   add(element: A): void {

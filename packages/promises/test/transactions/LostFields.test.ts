@@ -140,11 +140,12 @@ it("the schema runs a few times for 2,000 elements, and only twice if no field i
   let runs = 0
   const values = kv.collection("v/", filled.refine(() => ++runs > 0), { keepUnknownFields: true })
   for (const [extra, most] of [[{ x: 1 }, 20], [{ n: 7 }, 2]] as const) {
-    await kv.set("v/k", JSON.stringify(Array.from({ length: 2000 }, (_, a) => ({ a, ...extra }))))
+    // An update right after another one of its key would first try the entry that it remembers.
+    await kv.set(`v/${most}`, JSON.stringify(Array.from({ length: 2000 }, (_, a) => ({ a, ...extra }))))
     runs = 0
-    await values.update("k", (all) => all.toReversed())
+    await values.update(`${most}`, (all) => all.toReversed())
     assert.isAtMost(runs, most)
-    assert.deepStrictEqual(JSON.parse((await kv.get("v/k"))!.text())[0], { a: 1999, n: 7, ...extra })
+    assert.deepStrictEqual(JSON.parse((await kv.get(`v/${most}`))!.text())[0], { a: 1999, n: 7, ...extra })
   }
 })
 

@@ -165,7 +165,7 @@ export const bundleAdapters = async (directory) => {
   const { output: [{ exports, imports }] } = await build({
     input: join(sources, "adapters", "index.ts"),
     platform: "node",
-    external: (id) => !id.endsWith(".ts"),
+    external: (id) => !id.endsWith(".ts") && id !== "@distkv/core/internal/commits",
     transform: { target: `node${neededNode}` },
     output: { ...asCommonJs, dir: directory }
   })

@@ -128,16 +128,17 @@ export {
   storeCalls,
   wrapCalls
 } from "./requests/slips/Accesses.ts"
-export { hasOpenRuns, identifyStore, type OuterCalls } from "./requests/slips/OuterCalls.ts"
+export { hasOpenRuns, type OuterCalls } from "./requests/slips/OuterCalls.ts"
 export { type CallSite, captureCallSite, warnOfSlip } from "./requests/slips/SlipWarnings.ts"
+export { identifyStore } from "./requests/StoreIdentity.ts"
 export { txnCommand } from "./requests/TxnChecks.ts"
 export { warnOfUnknownOptions, warnSparingly } from "./requests/Warnings.ts"
 export { SettlingScheduler } from "./SettlingScheduler.ts"
 export { Spans, writeTraceparent } from "./Spans.ts"
 export { TimeSkips } from "./TimeSkips.ts"
-export type { Attempt } from "./transactions/Attempt.ts"
+export { type Attempt, awaitRemedy } from "./transactions/Attempt.ts"
 export { AttemptCollection } from "./transactions/AttemptCollection.ts"
-export { describeOuterWrites, runWithSlipChecks } from "./transactions/Slips.ts"
+export { admitOuterWrites, runWithSlipChecks } from "./transactions/Slips.ts"
 export { Transaction, type TransactionRunner } from "./transactions/Transaction.ts"
 export type {
   TransactionCollection,

@@ -3,7 +3,7 @@
  * its process's lease, so the elements of a lost process become available again without a sweeper.
  */
 import { DistKv, type DurationInput } from "@distkv/core"
-import { makeProcessLease } from "@distkv/core/internal"
+import { makeProcessLease, withSeveralCommits } from "@distkv/core/internal"
 import { defaultQueuePrefix, makeEngine, makeSharedTxn, queueAt } from "@distkv/jobs/internal"
 import { Effect, Layer, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
@@ -48,7 +48,10 @@ const makeStore = Effect.fnUntraced(function*(
         failsTo("offer to queue", options.name)
       ),
     take: (options) => take(queueOf(options.name), options).pipe(failsTo("take from queue", options.name)),
-    cleanup: (options) => cleanup(kv, prefix, options).pipe(failsTo("clean up the queues below", prefix))
+    cleanup: (options) =>
+      withSeveralCommits(kv, (noting) => cleanup(noting, prefix, options)).pipe(
+        failsTo("clean up the queues below", prefix)
+      )
   }
 })
 

@@ -1,6 +1,6 @@
 /** Effect's `Persistence`, for `PersistedCache` and `RequestResolver.persisted`: caches that all processes share. */
 import { DistKv, type Entry, maxTxnOperations, Op, type ServiceError, type SetOp, StorageFull } from "@distkv/core"
-import { warnSparingly, withCacheMark } from "@distkv/core/internal"
+import { warnSparingly, withCacheMark, withSeveralCommits } from "@distkv/core/internal"
 import { Array as Arr, Clock, Duration, Effect, Layer, Result, Schema } from "effect"
 import { Persistence } from "effect/persistence"
 import { deletePrefix } from "./internal/DeletePrefix.ts"
@@ -92,16 +92,19 @@ const makeStore = (kv: DistKv["Service"], clock: Clock.Clock, prefix: string): P
       encode([key, value, ttl]).pipe(
         Effect.flatMap(({ set }) => kv.set(set.key, set.value, { ttl: set.ttl })),
         Effect.asVoid,
-        Effect.tapError(() => dropOutdated(kv, [keyOf(key)])),
+        Effect.catch((error) =>
+          withSeveralCommits(kv, (noting) => Effect.andThen(dropOutdated(noting, [keyOf(key)]), Effect.fail(error)))
+        ),
         failsTo("write", keyOf(key))
       ),
     setMany: (items) => {
       const lastOfEachKey = [...new Map(items.map((item) => [item[0], item])).values()]
-      return Effect.forEach(lastOfEachKey, encode).pipe(
-        Effect.flatMap((sets) => Effect.forEach(batchesOf(sets), (then) => kv.txn({ then }), { discard: true })),
-        Effect.tapError(() => dropOutdated(kv, lastOfEachKey.map(([key]) => keyOf(key)))),
-        failsTo("write to", prefix)
-      )
+      const write = (noting: DistKv["Service"]) =>
+        Effect.forEach(lastOfEachKey, encode).pipe(
+          Effect.flatMap((sets) => Effect.forEach(batchesOf(sets), (then) => noting.txn({ then }), { discard: true })),
+          Effect.tapError(() => dropOutdated(noting, lastOfEachKey.map(([key]) => keyOf(key))))
+        )
+      return withSeveralCommits(kv, write).pipe(failsTo("write to", prefix))
     },
     remove: (key) => kv.delete(keyOf(key)).pipe(Effect.asVoid, failsTo("remove", keyOf(key))),
     clear: deletePrefix(kv, prefix).pipe(failsTo("clear", prefix))

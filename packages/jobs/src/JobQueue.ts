@@ -1,6 +1,14 @@
 /** Typed job queues, built on the calls of `DistKv`, so that nodes and remote clients share them. */
 import { capture, describeQueue, DistKv, InvalidRequest } from "@distkv/core/internal/contract"
-import { outsideOfRun, refuse, schemaCodec, schemaRule, withSlipChecks } from "@distkv/core/internal/jobs"
+import {
+  keepingRunOpen,
+  learnStore,
+  outsideOfRun,
+  refuse,
+  schemaCodec,
+  schemaRule,
+  withSlipChecks
+} from "@distkv/core/internal/jobs"
 import { Effect, Schema } from "effect"
 import type { JobQueueCalls, QueueOptions } from "./JobQueueCalls.ts"
 import { checkWorkOptions } from "./Options.ts"
@@ -28,7 +36,8 @@ export const JobQueue: {
   ) {
     if (!Schema.isSchema(schema)) return yield* refuse(`the second argument ${schemaRule}`)
     const codec = schemaCodec<A, RD | RE>(schema, "json", yield* Effect.context<RD | RE>())
-    const producer = codec instanceof InvalidRequest ? codec : makeProducer(yield* DistKv, name, codec, options)
+    const kv = yield* Effect.tap(DistKv, learnStore)
+    const producer = codec instanceof InvalidRequest ? codec : makeProducer(kv, name, codec, options)
     if (producer instanceof InvalidRequest) return yield* producer
     const { source } = producer
     const work: JobQueue<A>["work"] = (handler, given) => {
@@ -42,6 +51,7 @@ export const JobQueue: {
           outsideOfRun(() => startInGroups(source.queue.kv, startWorker(source, toHandler(handler), terms)))
         )
     }
-    return { ...withSlipChecks(source.queue.kv, producer.calls, describeQueue(name)), work }
+    const ops: JobQueue<A>["ops"] = (data, given) => keepingRunOpen(producer.calls.ops(data, given))
+    return { ...withSlipChecks(kv, producer.calls, describeQueue(name)), ops, work }
   })
 }

@@ -91,7 +91,7 @@ export interface ProducerCalls<In> extends ManagementCalls {
   readonly pause: Effect.Effect<void, ServiceError>
   /** Ends a pause. */
   readonly resume: Effect.Effect<void, ServiceError>
-  /** Checks all jobs, and then adds them in several commits. After an error of the store, some may have been added. */
+  /** Checks all jobs, and then adds them in several commits. After `applied: "unknown"`, some may have been added. */
   readonly addMany: (
     jobs: ReadonlyArray<{ readonly data: In } & JobOptions>
   ) => Effect.Effect<ReadonlyArray<AddedJob>, ServiceError>

@@ -8,7 +8,17 @@ import {
   Op,
   type ServiceError
 } from "@distkv/core/internal/contract"
-import { defaultPriority, invalid, isObject, refuse, runCodec, textOf } from "@distkv/core/internal/jobs"
+import {
+  defaultPriority,
+  forEachCommit,
+  identifyStore,
+  invalid,
+  isObject,
+  notingCommits,
+  refuse,
+  runCodec,
+  textOf
+} from "@distkv/core/internal/jobs"
 import { Array as Arr, Effect, Random } from "effect"
 import { addUnlessKnown, makeAddOps } from "./Adding.ts"
 import { makeManagementCalls } from "./inspection/Management.ts"
@@ -40,14 +50,20 @@ interface Draft extends JobTerms {
 
 interface Outlet {
   readonly sharedTxn: SharedTxn
-  turn: number
+  readonly order: { turn: number }
 }
 
-/** The handles of one store share their commits, and keep the order of their jobs. */
+/** The queues of one service share their commits. A wrapper has its own, since it must see its writes. */
 const outlets = new WeakMap<StoredQueue["kv"], Outlet>()
+/** The jobs of one store keep their order within a millisecond, through any wrapper. */
+const orders = new WeakMap<object, Outlet["order"]>()
 
 const findOutlet = ({ kv }: StoredQueue): Outlet => {
-  if (!outlets.has(kv)) outlets.set(kv, { sharedTxn: makeSharedTxn(kv), turn: 0 })
+  if (!outlets.has(kv)) {
+    const store = identifyStore(kv)
+    if (!orders.has(store)) orders.set(store, { turn: 0 })
+    outlets.set(kv, { sharedTxn: makeSharedTxn(kv), order: orders.get(store)! })
+  }
   return outlets.get(kv)!
 }
 
@@ -56,7 +72,7 @@ const inFlight = { jobs: 512, bytes: 8 * 1024 * 1024 }
 
 const prepareJob = Effect.fnUntraced(function*(queue: StoredQueue, draft: Draft) {
   const now = yield* wallTime
-  const turn = findOutlet(queue).turn++
+  const turn = findOutlet(queue).order.turn++
   // Ids that begin with the time lie together on disk.
   const id = draft.id ?? [now, turn, Math.abs(yield* Random.nextInt)].map((part) => part.toString(36)).join("-")
   const job = { ...draft, id, turn, addedAt: now, visibleAt: now + draft.delay, traceparent: yield* readTraceparent }
@@ -80,9 +96,11 @@ const addJob = Effect.fnUntraced(function*(queue: StoredQueue, draft: Draft) {
 const addJobs = (queue: StoredQueue, drafts: ReadonlyArray<Draft>): ReturnType<ProducerCalls<never>["addMany"]> => {
   const largest = drafts.reduce((most, { json }) => Math.max(most, json.length), 1)
   const groups = Arr.chunksOf(drafts, Math.min(inFlight.jobs, Math.ceil(inFlight.bytes / largest)))
-  const addGroup = (group: ReadonlyArray<Draft>) =>
-    Effect.forEach(group, (draft) => addJob(queue, draft), { concurrency: "unbounded" })
-  return Effect.andThen(checkSupport(queue, drafts), Effect.map(Effect.forEach(groups, addGroup), Arr.flatten))
+  const added = notingCommits((note) => {
+    const add = (draft: Draft) => note(addJob(queue, draft), ({ duplicate }) => !duplicate)
+    return Effect.forEach(groups, (group) => forEachCommit(group, add, "unbounded"))
+  })
+  return Effect.andThen(checkSupport(queue, drafts), Effect.map(added, Arr.flatten))
 }
 
 /** `ops` fails only for invalid jobs. An outage is left to the txn that gets the operations. */

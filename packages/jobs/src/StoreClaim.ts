@@ -1,6 +1,6 @@
 /** Sends the claim that the store executes, and finds out whether the cluster supports it. */
 import type { JobClaim, ServiceError, Txn } from "@distkv/core/internal/contract"
-import { type ClaimResponse, findOwnTxn, invalid, makeUpgradeClaim } from "@distkv/core/internal/jobs"
+import { type ClaimResponse, findOwnTxn, identifyStore, invalid, makeUpgradeClaim } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
 import type { StoredQueue } from "./Layout.ts"
 
@@ -34,13 +34,13 @@ export const explainUnsupported = (what: string, error: ServiceError): ServiceEr
 /** The txn that finishes the cluster's upgrade to level 1. `use` names the reason for the log. */
 export const makeUpgradeRequest = (queue: string, use: string): Txn => ({ claim: makeUpgradeClaim(queue, use) }) as Txn
 
-const supported = new WeakSet<StoredQueue["kv"]>()
+const supported = new WeakSet<object>()
 
-/** For a call or option that only the store's claim obeys. A handle asks once. */
+/** For a call or option that only the store's claim obeys. A store is asked once. */
 export const requireStoreClaims = ({ base, kv }: StoredQueue, use: string): Effect.Effect<void, ServiceError> =>
   Effect.suspend(() =>
-    supported.has(kv) ? Effect.void : Effect.mapBoth(kv.txn(makeUpgradeRequest(base, use)), {
+    supported.has(identifyStore(kv)) ? Effect.void : Effect.mapBoth(kv.txn(makeUpgradeRequest(base, use)), {
       onFailure: (error) => explainUnsupported(use, error),
-      onSuccess: () => void supported.add(kv)
+      onSuccess: () => void supported.add(identifyStore(kv))
     })
   )

@@ -56,7 +56,7 @@ exit with 0 instead.
 ## Errors as JSON
 
 With \`--json\`, a command prints its failure as one object on standard error, with \`code\`, \`message\`, \`applied\` and the
-error's own fields. If a long delete fails midway, \`deleted\` says how many keys are gone. \`variables\` names the environment
+error's own fields. If a command fails midway, \`applied\` is \`"unknown"\`, and after a long delete \`deleted\` says how many keys are gone. \`variables\` names the environment
 variables that changed a write. Commands have these further codes:
 
 | code | meaning |

@@ -9,6 +9,7 @@ import { capturing } from "../requests/CapturedCalls.ts"
 import { checkBound, type Checked, checkFlag, invalid } from "../requests/Checks.ts"
 import { describeCollection } from "../requests/slips/Accesses.ts"
 import { withSlipChecks } from "../requests/slips/FiberCalls.ts"
+import { learnStore } from "../requests/StoreIdentity.ts"
 import { Guard, Op } from "../Txn.ts"
 import { type Codec, schemaCodec, type ValueFormat } from "./Codec.ts"
 import type { CollectionCalls } from "./CollectionCalls.ts"
@@ -156,7 +157,7 @@ export const Collection: {
     yield* checkOptions(options, ["format", "keepUnknownFields"])
     if (!Schema.isSchema(schema)) return yield* refuse(`the second argument ${schemaRule}`)
     const codec = schemaCodec<A, RD | RE>(schema, options?.format ?? "json", yield* Effect.context<RD | RE>())
-    const kv = yield* DistKv
+    const kv = yield* Effect.tap(DistKv, learnStore)
     const collection = codec instanceof InvalidRequest ? codec : makeCollection(kv, prefix, codec, options)
     return collection instanceof InvalidRequest
       ? yield* collection

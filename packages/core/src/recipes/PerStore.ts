@@ -1,4 +1,7 @@
-/** Background parts that the users of one store handle share, such as a lease or a watch. */
+/**
+ * Background parts that the users of one service share, such as a lease or a watch. A wrapper has parts of its own,
+ * since they make their calls through it.
+ */
 import { Deferred, Effect, Exit, Scope } from "effect"
 import { outsideOfRun } from "../requests/slips/FiberCalls.ts"
 

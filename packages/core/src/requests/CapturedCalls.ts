@@ -7,6 +7,7 @@ import type { DistKv } from "../DistKv.ts"
 import { capture, captureBatch, captureValue } from "../domain/calls/Capture.ts"
 import { storeCalls } from "./slips/Accesses.ts"
 import { withSlipChecks } from "./slips/FiberCalls.ts"
+import { makeIdentifiable } from "./StoreIdentity.ts"
 import { deletesUnbounded, isUnbounded, warnOfUnboundedDelete } from "./Warnings.ts"
 
 type Service = DistKv["Service"]
@@ -18,7 +19,8 @@ export const capturing = <F extends (first: never, second: never, third: never) 
 const inner = new WeakMap<Service, Service>()
 
 export const withCapturedArguments = (kv: Service): Service => {
-  const captured = wrap(kv)
+  const calls = wrap(kv)
+  const captured = { ...calls, stopped: makeIdentifiable(calls.stopped, calls.members) }
   const service = withSlipChecks(captured, captured, storeCalls)
   inner.set(service, kv)
   return service

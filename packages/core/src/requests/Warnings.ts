@@ -4,6 +4,7 @@ import { findUnknownNames } from "../domain/calls/Capture.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
 import type { Op, Txn, TxnRange } from "../Txn.ts"
 import { isObject } from "./Checks.ts"
+import { identifyStore } from "./StoreIdentity.ts"
 
 const quietMs = 10_000
 const mostWarnings = 3
@@ -11,9 +12,9 @@ const mostWarnings = 3
 const bursts = new WeakMap<object, Map<string, { readonly since: number; count: number }>>()
 
 /** For a warning that thousands of calls may have at once. Beyond a few of one topic, they are logged as debug. */
-export const warnSparingly = (store: object, topic: string, message: string): Effect.Effect<void> =>
+export const warnSparingly = (kv: object, topic: string, message: string): Effect.Effect<void> =>
   Effect.clockWith((clock) => {
-    const now = monotonicMs(clock)
+    const [store, now] = [identifyStore(kv), monotonicMs(clock)]
     let topics = bursts.get(store)
     if (topics === undefined) bursts.set(store, topics = new Map())
     let burst = topics.get(topic)

@@ -35,6 +35,9 @@ const noBytes = new Uint8Array()
 
 const ended = "this tx was used after its function had ended; await all its calls within the function"
 
+export const awaitRemedy: string = "await every read of tx and every ops; instead of forEach(async …), use for … of " +
+  "or Promise.all, and with Effect, join every fiber"
+
 const ifValid = <A, B, E>(
   checked: Checked<A>,
   next: (valid: A) => Effect.Effect<B, E>
@@ -51,11 +54,27 @@ export class Attempt {
     new Map()
   /** The collections that it has written to. */
   readonly collections: Set<{ readonly warnOfDroppedField: () => Effect.Effect<void> }> = new Set()
+  /** True once the function has returned. The code that it has left running may still read and write. */
+  hasReturned = false
   isOver = false
+  /** What was first written after the function had returned. */
+  lateWrite: string | null = null
   private readonly written = new SortedKeys<string>()
 
   constructor(kv: Store, deadline: Deadline) {
     this.reader = new RevisionReader(kv, deadline, this.reads)
+  }
+
+  /** Fails if the function has left a write behind, since the commit would lack that or those that follow it. */
+  checkLateWrites(): Noted<never> {
+    return this.lateWrite === null ? Effect.void : refuse(
+      `the transaction wrote ${this.lateWrite} after its function had returned, so nothing was changed: ${awaitRemedy}`
+    )
+  }
+
+  /** Call it before each write of the function. */
+  beginWrite(key?: string): void {
+    if (this.hasReturned) this.lateWrite ??= key === undefined ? "to tx" : JSON.stringify(key)
   }
 
   get(key: string): Effect.Effect<Entry | null, ReadError | Compacted> {

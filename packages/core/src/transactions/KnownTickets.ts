@@ -1,5 +1,5 @@
 /**
- * The tickets that the transactions of one store handle know of. They are those of `modify` (`recipes/Tickets.ts`), so
+ * The tickets that the transactions of one store know of. They are those of `modify` (`recipes/Tickets.ts`), so
  * both wait for each other. A ticket for a key that ends in `*` stands for all keys with that prefix, which only
  * transactions respect.
  */
@@ -31,22 +31,17 @@ export const isTicketFor = (ticket: string, key: string): boolean => {
 export class KnownTickets {
   /** The result of the last read, first to last. */
   latest: ReadonlyArray<Entry> = []
-  private readonly kv: Store
   /** The prefixes whose tickets the caller's token may not list. */
   private readonly refused = new Set<string>()
   private lastKeys: ReadonlyArray<string> = [""]
   private nextCheckAt = -Infinity
 
-  constructor(kv: Store) {
-    this.kv = kv
-  }
-
   /** Renews `latest` in the background if that is due. Without keys, it assumes those of the previous transaction. */
-  check(now: number, keys: ReadonlyArray<string> = this.lastKeys): Effect.Effect<unknown> {
+  check(kv: Store, now: number, keys: ReadonlyArray<string> = this.lastKeys): Effect.Effect<unknown> {
     this.lastKeys = keys
     if (now < this.nextCheckAt) return Effect.void
     this.nextCheckAt = Infinity
-    return this.read(keys, { consistency: "stale" }).pipe(
+    return this.read(kv, keys, { consistency: "stale" }).pipe(
       Effect.ignore,
       Effect.ensuring(Effect.sync(() => void (this.nextCheckAt = now + checkEveryMs))),
       Effect.withTracerEnabled(false),
@@ -55,20 +50,20 @@ export class KnownTickets {
   }
 
   /** Reads at least the tickets for these keys, first to last. */
-  read(keys: ReadonlyArray<string>, options: ReadOptions): Effect.Effect<ReadonlyArray<Entry>, ReadError> {
+  read(kv: Store, keys: ReadonlyArray<string>, options: ReadOptions): Effect.Effect<ReadonlyArray<Entry>, ReadError> {
     if (this.refused.size > maxRefused) this.refused.clear()
     const scopes = [...new Set(keys.flatMap((key) => this.findScope(key) ?? []))].slice(0, maxScopes)
-    const lists = Effect.forEach(scopes, (scope) => this.list(scope, options))
+    const lists = Effect.forEach(scopes, (scope) => this.list(kv, scope, options))
     return Effect.flatMap(lists, (found) => {
-      if (found.includes(null)) return this.read(keys, options)
+      if (found.includes(null)) return this.read(kv, keys, options)
       this.latest = found.flatMap((entries) => entries ?? []).sort((a, b) => a.createRevision - b.createRevision)
       return Effect.succeed(this.latest)
     })
   }
 
   /** Null if the caller may not list them. */
-  private list(scope: string, options: ReadOptions): Effect.Effect<ReadonlyArray<Entry> | null, ReadError> {
-    return Effect.matchEffect(this.kv.list({ prefix: ticketsPrefix + scope, ...options }), {
+  private list(kv: Store, scope: string, options: ReadOptions): Effect.Effect<ReadonlyArray<Entry> | null, ReadError> {
+    return Effect.matchEffect(kv.list({ prefix: ticketsPrefix + scope, ...options }), {
       onSuccess: ({ entries }) => Effect.succeed(entries),
       onFailure: (error) => {
         if (error._tag !== "InvalidRequest" || error.denied !== "Forbidden") return Effect.fail(error)

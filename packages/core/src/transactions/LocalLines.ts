@@ -1,5 +1,5 @@
 /**
- * Queues the transactions of one store handle that read and write the same keys or ranges. Of those that ran side by
+ * Queues the transactions of one store that read and write the same keys or ranges. Of those that ran side by
  * side, only one could commit, so n of them would need n²/2 runs. Each enters all its lines at once, so none can
  * deadlock.
  *

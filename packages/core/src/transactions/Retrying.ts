@@ -45,13 +45,16 @@ const repeat = Effect.fnUntraced(function*<A, E, R>(
     )
     if (attempt.reader.isCompacted) continue
     // All reads were of one revision, so an error or a result without writes needs no check.
-    if (Exit.isFailure(exit) || attempt.writes.size + attempt.guards.length === 0) return yield* exit
+    if (Exit.isFailure(exit)) return yield* exit
+    yield* attempt.checkLateWrites()
+    if (attempt.writes.size + attempt.guards.length === 0) return exit.value
     const commit = yield* prepareCommit(attempt)
     if ((yield* turn.awaitRivals(attempt)) && attempt.reader.revision !== undefined) continue
     // A commit just before the deadline would end a series of clear conflicts with an unknown outcome.
     const reserveMs = runs === 1 ? 0 : turn.reserveMs
     if (deadline.left() <= reserveMs) return yield* late(runs, turn)
-    const send = () => turn.commit(commit, (whole) => sendCommit(kv, whole, deadline))
+    const sendNow = () => turn.commit(commit, (whole) => sendCommit(kv, whole, deadline))
+    const send = () => Effect.flatMapEager(attempt.checkLateWrites(), sendNow)
     const { revision, succeeded } = yield* repeatIfShed(deadline, send, () => turn.leaveLines())
     if (succeeded) {
       for (const collection of attempt.collections) yield* collection.warnOfDroppedField()

@@ -11,8 +11,10 @@ import {
   Shutdown,
   StorageFull
 } from "../DistKvError.ts"
-import { identifyStore, OuterCalls, repeatsWithEachRun } from "../requests/slips/OuterCalls.ts"
+import { withCombinedOutcome } from "../domain/calls/CommitOutcomes.ts"
+import { OuterCalls, repeatsWithEachRun } from "../requests/slips/OuterCalls.ts"
 import { type CallSite, warnOfSlip } from "../requests/slips/SlipWarnings.ts"
+import { identifyStore } from "../requests/StoreIdentity.ts"
 import type { Attempt } from "./Attempt.ts"
 import { runTransaction } from "./Retrying.ts"
 import type { Store } from "./RevisionReader.ts"
@@ -51,11 +53,11 @@ const warnOfNesting = (
   return warnOfSlip(outer.store, what, `${repeatsWithEachRun}. Pass tx to the inner function instead`, site)
 }
 
-/** What replaces these fields of an error after a write without `tx`, since `applied: "no"` promises a safe retry. */
-export const describeOuterWrites = (message: string): { readonly applied: "unknown"; readonly message: string } => ({
-  applied: "unknown",
-  message: message.replace(/nothing was (changed|written)/i, "tx was not committed, but the writes without tx remain")
-})
+const admitInMessage = (message: string): string =>
+  message.replace(/nothing was (changed|written)/i, "tx was not committed, but the writes without tx remain")
+
+/** The error of a transaction whose function has written without `tx`, since `applied: "no"` promises a safe retry. */
+export const admitOuterWrites = <E>(refusal: E): E => withCombinedOutcome(refusal, ["stored"], admitInMessage)
 
 const refusals = [
   CompareFailed,
@@ -67,17 +69,6 @@ const refusals = [
   Shutdown,
   StorageFull
 ]
-
-/** Returns a copy, because the store may give one error to several calls. */
-const admitOuterWrites = <E>(error: E): E | TransactionError => {
-  for (const Kind of refusals) {
-    if (!(error instanceof Kind)) continue
-    const { applied, message } = describeOuterWrites(error.message)
-    const fields = Object.assign({}, error, "message" in Kind.fields && { message })
-    return Object.assign(Reflect.construct(Kind, [fields]), { applied })
-  }
-  return error
-}
 
 /** `body` must make `calls` known to the calls of the function. */
 export const runWithSlipChecks = <A, E, R>(
@@ -104,7 +95,7 @@ export const runWithSlipChecks = <A, E, R>(
   // Without outer writes, a cause with several reasons passes unchanged.
   return Effect.catchIf(
     runTransaction(kv, checked, options),
-    () => hasWritten,
+    (error) => hasWritten && refusals.some((Kind) => error instanceof Kind),
     (error) => Effect.fail(admitOuterWrites(error))
   )
 }

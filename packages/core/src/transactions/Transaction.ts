@@ -8,8 +8,15 @@ import { capture } from "../domain/calls/Capture.ts"
 import { refuse } from "../recipes/Arguments.ts"
 import { capturing } from "../requests/CapturedCalls.ts"
 import { checkBody, refuseOtherBody, refusePromiseBody } from "../requests/FunctionChecks.ts"
-import { captureWithinRun, CurrentRun, findCurrentRun, outsideOfRun } from "../requests/slips/FiberCalls.ts"
+import {
+  captureWithinRun,
+  CurrentRun,
+  findCurrentRun,
+  keepingRunOpen,
+  outsideOfRun
+} from "../requests/slips/FiberCalls.ts"
 import type { OuterCalls } from "../requests/slips/OuterCalls.ts"
+import { learnStore } from "../requests/StoreIdentity.ts"
 import type { Attempt } from "./Attempt.ts"
 import { AttemptCollection } from "./AttemptCollection.ts"
 import { runWithSlipChecks } from "./Slips.ts"
@@ -27,9 +34,22 @@ const read = <A, E extends { readonly _tag: string }>(
     const isKnown: boolean = Exit.isExit(reading)
     // The yield lets concurrent reads join this one.
     return Effect.catch(
-      isKnown ? reading : Effect.andThen(Effect.yieldNow, reading),
+      isKnown ? reading : keepingRunOpen(Effect.andThen(Effect.yieldNow, reading)),
       (error) => error._tag === "Compacted" ? Effect.interrupt : Effect.fail(error as Exclude<E, Compacted>)
     )
+  })
+
+const write = <A, E>(attempt: Attempt, key: string | undefined, note: () => Effect.Effect<A, E>): Effect.Effect<A, E> =>
+  Effect.suspend(() => {
+    attempt.beginWrite(key)
+    return note()
+  })
+
+/** Lets the fibers that the function has not joined reach their next write, which then prevents the commit (I253). */
+const awaitForks = (calls: OuterCalls): Effect.Effect<void> =>
+  Effect.flatMap(Effect.yieldNow, () => {
+    const [answered] = calls.openReads
+    return answered === undefined ? Effect.void : Effect.flatMap(answered.await, () => awaitForks(calls))
   })
 
 const viewCollection = <A, In>(attempt: Attempt, collection: Collection<A, In>): TransactionCollection<A, In> => {
@@ -47,21 +67,26 @@ const viewCollection = <A, In>(attempt: Attempt, collection: Collection<A, In>):
     set: (key, given, givenOptions) => {
       const [value, options] = [copyValue(given), capture(givenOptions)]
       return Effect.flatMap(
-        Effect.suspend(() => values.encode(key, value)),
-        (bytes) => attempt.setEncoded(values.keys.toFull(key), Effect.succeed(bytes), options)
+        keepingRunOpen(Effect.suspend(() => values.encode(key, value))),
+        (bytes) => {
+          const full = values.keys.toFull(key)
+          return write(attempt, full, () => attempt.setEncoded(full, Effect.succeed(bytes), options))
+        }
       )
     },
-    delete: capturing((key, options) => Effect.suspend(() => attempt.delete(values.keys.toFull(key), options)))
+    delete: capturing((key, options) =>
+      write(attempt, values.keys.toFull(key), () => attempt.delete(values.keys.toFull(key), options))
+    )
   }
 }
 
 const view = (attempt: Attempt): Transaction => ({
   get: (key) => Effect.map(read(() => attempt.get(key)), Option.fromNullOr),
   list: capturing((options) => read(() => attempt.list(options))),
-  set: capturing((key, value, options) => Effect.suspend(() => attempt.set(key, value, options))),
-  delete: capturing((key, options) => Effect.suspend(() => attempt.delete(key, options))),
-  add: capturing((ops) => Effect.suspend(() => attempt.add(ops))),
-  guard: capturing((guard) => Effect.suspend(() => attempt.guard(guard))),
+  set: capturing((key, value, options) => write(attempt, key, () => attempt.set(key, value, options))),
+  delete: capturing((key, options) => write(attempt, key, () => attempt.delete(key, options))),
+  add: capturing((ops) => write(attempt, undefined, () => attempt.add(ops))),
+  guard: capturing((guard) => write(attempt, undefined, () => attempt.guard(guard))),
   collection: (collection) => viewCollection(attempt, collection)
 })
 
@@ -94,9 +119,12 @@ const makeRunner = <Needs>(store: Effect.Effect<DistKv["Service"], never, Needs>
       return Effect.fail(Predicate.isPromiseLike(effect) ? refusePromiseBody(name) : refuseOtherBody(name))
     }
     const withinRun = (attempt: Attempt, calls: OuterCalls): Effect.Effect<A, E | InvalidRequest, R> =>
-      Effect.provideService(Effect.suspend(() => body(attempt)), CurrentRun, calls)
+      Effect.tap(Effect.provideService(Effect.suspend(() => body(attempt)), CurrentRun, calls), () => {
+        attempt.hasReturned = true
+        return awaitForks(calls)
+      })
     const [captured, site] = [capture(options), captureWithinRun(run)]
-    return Effect.flatMap(store, (kv) => {
+    return Effect.flatMap(Effect.tap(store, learnStore), (kv) => {
       const origin = { parent: findCurrentRun(), site }
       return outsideOfRun(() => runWithSlipChecks(kv, withinRun, captured, origin))
     })

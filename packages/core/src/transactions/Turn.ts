@@ -13,6 +13,7 @@ import { maxTxnOperations, maxWideTxnOperations } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { findStem } from "../domain/KeyInterval.ts"
 import { checkEveryMs, drawTicketKey, limitTurn, linePrefix, readTicketMs } from "../recipes/Tickets.ts"
+import { identifyStore } from "../requests/StoreIdentity.ts"
 import { Op } from "../Txn.ts"
 import type { Attempt } from "./Attempt.ts"
 import type { Commit } from "./Commit.ts"
@@ -28,7 +29,7 @@ const widenAfterMs = 250
 /** However fast the last commit was, the next one may take this long. */
 const leastReserveMs = 50
 
-/** What the transactions of one store handle share. */
+/** What the transactions of one store share, through any wrapper. */
 interface Rivals {
   readonly lines: LocalLines
   readonly tickets: KnownTickets
@@ -36,7 +37,7 @@ interface Rivals {
   commitMs: number
 }
 
-const rivalsByStore = new WeakMap<Store, Rivals>()
+const rivalsByStore = new WeakMap<object, Rivals>()
 
 interface OwnTicket {
   readonly key: string
@@ -63,6 +64,8 @@ export class Turn {
   /** The key or range that it has last lost or waited for, as a message names it. */
   contested: string | undefined
   private readonly kv: Store
+  /** Reads of tickets serve its rivals too, so they do not count as its own calls. */
+  private readonly unobserved: Store
   private readonly deadline: Deadline
   private readonly rivals: Rivals
   private place: Place | null = null
@@ -75,13 +78,15 @@ export class Turn {
   /** The duration of the function's last run. */
   private runMs = 0
 
-  /** The transactions of one `kv` know each other. This one's calls go through `observed`. */
+  /** The transactions of one store know each other. This one's calls go through `observed`. */
   constructor(kv: Store, deadline: Deadline, observed: Store = kv) {
+    const store = identifyStore(kv)
     this.kv = observed
+    this.unobserved = kv
     this.deadline = deadline
     this.since = deadline.now()
-    this.rivals = rivalsByStore.get(kv) ?? { lines: new LocalLines(), tickets: new KnownTickets(kv), commitMs: 0 }
-    rivalsByStore.set(kv, this.rivals)
+    this.rivals = rivalsByStore.get(store) ?? { lines: new LocalLines(), tickets: new KnownTickets(), commitMs: 0 }
+    rivalsByStore.set(store, this.rivals)
   }
 
   /** The time that must be left for the commit of a repeated run. */
@@ -100,7 +105,7 @@ export class Turn {
   /** Runs the function. If that takes far longer than before, the rivals in this process stop waiting for it. */
   run<A, E, R>(body: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> {
     const { place, rivals: { lines, tickets } } = this
-    const checked = Effect.andThen(tickets.check(this.runBegan = this.deadline.now()), body)
+    const checked = Effect.andThen(tickets.check(this.unobserved, this.runBegan = this.deadline.now()), body)
     if (place === null) return checked
     const giveWay = Effect.delay(Effect.sync(() => lines.leave(place)), limitTurn(this.runMs))
     return Effect.flatMap(Effect.forkChild(giveWay), (timer) => Effect.ensuring(checked, Fiber.interrupt(timer)))
@@ -116,7 +121,7 @@ export class Turn {
       : null
     const awaitKnown = (): Effect.Effect<boolean> =>
       this.findAhead(tickets.latest, keys) === undefined ? Effect.succeed(false) : this.awaitTickets(keys)
-    if (ready === null) return Effect.flatMapEager(tickets.check(deadline.now(), keys), awaitKnown)
+    if (ready === null) return Effect.flatMapEager(tickets.check(this.unobserved, deadline.now(), keys), awaitKnown)
     this.contested = nameContested(keys.find((key) => lines.isShared(key)), reads)
     // The yield keeps the stack flat when one rival after another ends without waiting.
     return Effect.flatMap(
@@ -245,7 +250,7 @@ export class Turn {
     const wait = Effect.gen({ self: this }, function*() {
       while (true) {
         // An idle follower learns of a commit only with the next heartbeat, so a stale read would not do.
-        const line = yield* tickets.read(this.ticket === null ? keys : [this.ticket.stem, ...keys], {})
+        const line = yield* tickets.read(this.unobserved, this.ticket === null ? keys : [this.ticket.stem, ...keys], {})
         if (!line.some(({ key }) => key === this.ticket?.key)) this.ticket = null
         const ahead = this.findAhead(line, keys)
         if (ahead === undefined) return

@@ -1,5 +1,6 @@
 /** The calls that run, pause and resume a schedule in all replicas. They need no ticker or worker in this process. */
 import type { DistKv, ServiceError } from "@distkv/core/internal/contract"
+import { withSeveralCommits } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
 import type { JobWorker } from "../JobQueueCalls.ts"
 import { readTraceparent } from "../JobSpans.ts"
@@ -45,6 +46,6 @@ export const makeScheduleControls = (
   return {
     runNow: Effect.flatMap(locate, runNow),
     pause: Effect.flatMap(locate, ({ queue }) => setPaused(queue, true)),
-    resume: Effect.flatMap(locate, resume)
+    resume: withSeveralCommits(kv, (noting) => resume(locateSchedule(noting, prefix, declaration.name)))
   }
 }

@@ -1,6 +1,6 @@
 /** Checks the arguments of the calls that look at jobs and manage them. */
 import { capture, InvalidRequest, type ServiceError } from "@distkv/core/internal/contract"
-import { checkOptions, refuse } from "@distkv/core/internal/jobs"
+import { checkOptions, refuse, withSeveralCommits } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
 import type { StoredQueue } from "../Layout.ts"
 import { checkName, type QueueTerms } from "../Options.ts"
@@ -105,5 +105,5 @@ export const makeManagementCalls = (queue: StoredQueue, terms: QueueTerms): Mana
   failed: (options) => listFailed(queue, capture(options)),
   retry: (id) => withId(id, () => resolve(queue, id, "retry")),
   drop: (id) => withId(id, () => resolve(queue, id, "drop")),
-  clear: clearQueue(queue)
+  clear: withSeveralCommits(queue.kv, (kv) => clearQueue({ ...queue, kv }))
 })

@@ -1,6 +1,6 @@
 /** What the command line and the dashboard do to jobs, queues and schedules, with the functions behind `JobQueue`. */
 import { InvalidRequest, type ServiceError } from "@distkv/core/internal/contract"
-import { idIn } from "@distkv/core/internal/jobs"
+import { forEachCommit, idIn, withSeveralCommits } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
 import { makeScheduleControls } from "../cron/Controls.ts"
 import { cancelJob, endDelay } from "../inspection/Changing.ts"
@@ -55,11 +55,7 @@ export const actOnJob = (
   running: boolean
 ): Effect.Effect<Resolution, ServiceError> => actOnSegment(queue, action, toSegment(id), running)
 
-/**
- * One step of an action on all jobs in a state. It leaves out the jobs that were added or have failed since the first
- * step, so that none uses up its attempts by being run again and again. The cursor carries that step's revision.
- */
-export const actOnJobs = Effect.fnUntraced(function*(
+const actOnPage = Effect.fnUntraced(function*(
   queue: NamedQueue,
   action: JobAction,
   givenState: string,
@@ -82,9 +78,16 @@ export const actOnJobs = Effect.fnUntraced(function*(
   })
   const { jobs, next } = yield* listJobs(queue, state, { after, limit: jobsPerStep })
   const result = { done: 0, gone: 0, damaged: 0, next: next && `${began}:${next}` }
-  for (const resolution of yield* Effect.forEach(jobs, act, { concurrency: 16 })) result[resolution]++
+  for (const resolution of yield* forEachCommit(jobs, act, 16)) result[resolution]++
   return result
 })
+
+/**
+ * One step of an action on all jobs in a state. It leaves out the jobs that were added or have failed since the first
+ * step, so that none uses up its attempts by being run again and again. The cursor carries that step's revision.
+ */
+export const actOnJobs: typeof actOnPage = (queue, action, state, cursor) =>
+  withSeveralCommits(queue.kv, (kv) => actOnPage({ ...queue, kv }, action, state, cursor))
 
 const findControls = (
   { kv, name, prefix }: NamedQueue

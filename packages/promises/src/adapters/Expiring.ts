@@ -1,4 +1,5 @@
 /** Values that carry their deadline, because a `ttl` ends late. */
+import { type CommitOutcome, withCombinedOutcome } from "@distkv/core/internal/commits"
 import type { DistKv } from "../api/DistKv.ts"
 import { DistKvError } from "../api/DistKvError.ts"
 import type { Entry } from "../api/Keys.ts"
@@ -82,15 +83,17 @@ const minPauseMs = 100
 /** Deletes any number of keys, in steps that wait out `Overloaded`. Returns the revision of the last one. */
 export const clearPrefix = async (kv: DistKv, prefix: string): Promise<number> => {
   let deadline = performance.now() + stepRetryMs
+  let earlier: CommitOutcome = "no"
   while (true) {
     try {
       const { more, revision } = await kv.deleteRange({ prefix, limit: 1000 })
       if (more !== true) return revision
+      earlier = "stored"
       deadline = performance.now() + stepRetryMs
     } catch (error) {
-      if (!(error instanceof DistKvError) || error.code !== "Overloaded") throw error
-      const pauseMs = Math.max(minPauseMs, error.retryAfterMs)
-      if (performance.now() + pauseMs >= deadline) throw error
+      const isOverloaded = error instanceof DistKvError && error.code === "Overloaded"
+      const pauseMs = isOverloaded ? Math.max(minPauseMs, error.retryAfterMs) : Infinity
+      if (performance.now() + pauseMs >= deadline) throw withCombinedOutcome(error, [earlier])
       // The caller waits, so this timer keeps the process alive.
       await new Promise((resolve) => void setTimeout(resolve, pauseMs))
     }

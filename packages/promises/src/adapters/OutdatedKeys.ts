@@ -1,4 +1,5 @@
 /** The keys of a cache whose last write has failed. They count as missing until their old values are deleted. */
+import { withCombinedOutcome } from "@distkv/core/internal/commits"
 import { hasCode, pause, type Warn } from "./Failures.ts"
 
 const mostKeys = 100_000
@@ -32,7 +33,7 @@ export class OutdatedKeys {
       if (this.has(key) || this.#failures.size < mostKeys) this.#failures.set(key, ++this.#count)
       else this.#warn(`more than ${mostKeys} cache writes have failed, so old values may stay`, error)
       if (isOutage(error) || !await this.#tryDelete(key)) void this.#retry()
-      throw error
+      throw withCombinedOutcome(error, ["stored"], (message) => `${message}; the old value is dropped`)
     }
   }
 

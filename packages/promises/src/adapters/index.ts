@@ -1,4 +1,4 @@
-/** `distkv/adapters`: stores for other libraries. They use only the Promise API, and import none of the libraries. */
+/** `distkv/adapters`: stores for other libraries. They call only the Promise API, and import none of the libraries. */
 export { type KeyvStore, keyvStore, type KeyvStoreOptions } from "./Keyv.ts"
 export { type RateLimitStore, rateLimitStore } from "./limits/Express.ts"
 export { type FastifyRateLimitStore, fastifyRateLimitStore } from "./limits/Fastify.ts"

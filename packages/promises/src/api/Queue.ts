@@ -103,7 +103,7 @@ export interface Queue<A, In = A> extends JobManagement {
   readonly pause: (options?: Abortable) => Promise<void>
   /** Ends a pause. */
   readonly resume: (options?: Abortable) => Promise<void>
-  /** Checks all jobs, and then adds them in several commits. After an error of the store, some may have been added. */
+  /** Checks all jobs, and then adds them in several commits. After `applied: "unknown"`, some may have been added. */
   readonly addMany: (
     jobs: ReadonlyArray<{ readonly data: In } & JobOptions>,
     options?: Abortable

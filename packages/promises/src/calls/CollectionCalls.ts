@@ -23,6 +23,7 @@ import { iterate } from "../running/Streams.ts"
 import { ClockChecks } from "../schemas/ClockChecks.ts"
 import { makeStandardCodec } from "../schemas/StandardCodec.ts"
 import { toLiveMap, toLiveValue } from "./LiveCalls.ts"
+import { trackPreparation } from "./Preparations.ts"
 import type { Service } from "./Service.ts"
 import { withSlipChecks } from "./SlipChecks.ts"
 
@@ -100,7 +101,8 @@ export const makeCollectionCall =
       present,
       unchanged: (entry) => values.unchanged(entry as Pick<Entry, "key" | "modRevision">),
       op: { ...op, set: (key, value, options) => op.set(key, value, options) as SetOp },
-      decode: (entry) => runner.observe(undefined, () => values.decode(entry as Entry & typeof entry)),
-      encode: (key, value) => runner.observe(undefined, () => values.encode(key, value))
+      decode: (entry) =>
+        trackPreparation("decode", runner.observe(undefined, () => values.decode(entry as Entry & typeof entry))),
+      encode: (key, value) => trackPreparation("encode", runner.observe(undefined, () => values.encode(key, value)))
     })
   }

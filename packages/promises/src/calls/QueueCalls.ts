@@ -14,6 +14,7 @@ import { makeValidate } from "../schemas/Validate.ts"
 import { makeCodec } from "./CollectionCalls.ts"
 import { toErrorHandler } from "./Handlers.ts"
 import { makeJobManagement } from "./ManagementCalls.ts"
+import { trackPreparation } from "./Preparations.ts"
 import { type Service, withoutOptions } from "./Service.ts"
 import { withSlipChecks } from "./SlipChecks.ts"
 import { runWorker, splitReplace } from "./Workers.ts"
@@ -56,7 +57,9 @@ export const makeQueueCall =
       resume: (options) => runner.call("write", options, withoutOptions(calls.resume)),
       addMany: (jobs, options) => runner.call("write", options, (rest) => withoutOptions(calls.addMany(jobs))(rest)),
       ops: (data, options) =>
-        runner.observe(undefined, () => calls.ops(data, options)) as Promise<ReadonlyArray<SetOp>>,
+        trackPreparation("ops", runner.observe(undefined, () => calls.ops(data, options))) as Promise<
+          ReadonlyArray<SetOp>
+        >,
       ...makeJobManagement(calls, runner),
       work: (f, options) => {
         const [replace, rest] = splitReplace(options)

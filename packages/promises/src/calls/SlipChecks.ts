@@ -17,6 +17,8 @@ const currentRun: AsyncLocalStorage<OuterCalls | undefined> | null = "_enable" i
   ? null
   : new AsyncLocalStorage()
 
+export const knowsCurrentRun: boolean = currentRun !== null
+
 export const findCurrentRun = (): OuterCalls | undefined => hasOpenRuns() ? currentRun?.getStore() : undefined
 
 /** Without `calls`, what `f` starts belongs to no transaction. */

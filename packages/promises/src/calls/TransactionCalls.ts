@@ -1,11 +1,12 @@
 /** The twin of `Transaction.run`. */
 import {
+  admitOuterWrites,
   type Attempt,
   AttemptCollection,
+  awaitRemedy,
   bindToCaller,
   type CallSite,
   captureCallSite,
-  describeOuterWrites,
   type Encoded,
   type OuterCalls,
   runWithSlipChecks,
@@ -20,15 +21,15 @@ import { toEntryOrNull, withEntries } from "../running/Entries.ts"
 import { type Failure, invalid, orThrow, unwrap } from "../running/Failures.ts"
 import { OpenReads } from "../running/OpenReads.ts"
 import type { Runner } from "../running/Runner.ts"
+import { UnseenErrors } from "../running/UnseenErrors.ts"
 import { withReport } from "./CollectionCalls.ts"
+import { type PreparingRun, preparingRuns } from "./Preparations.ts"
 import type { Service } from "./Service.ts"
 import { findCurrentRun, withinRun } from "./SlipChecks.ts"
 
-interface Run {
+interface Run extends PreparingRun {
   readonly runner: Runner
-  readonly attempt: Attempt
   readonly calls: OuterCalls
-  readonly reads: OpenReads
   /** The values that asynchronous schemas are checking. */
   readonly checking: Array<Encoded>
 }
@@ -50,14 +51,19 @@ const read = <A, B>(
     }
   }
   const promise = answer()
-  reads.add(promise, key)
+  reads.add(promise, () => `its read of ${JSON.stringify(String(key))}`)
   return promise
 }
 
 /** The writes of an `Attempt` have their result at once. */
-const write = ({ reads }: Run, key: string | undefined, noted: Effect.Effect<void, Failure>): void => {
-  reads.noteWrite(key)
-  unwrap(noted as Exit.Exit<void, Failure>)
+const write = ({ attempt, errors }: Run, key: string | undefined, noted: Effect.Effect<void, Failure>): void => {
+  attempt.beginWrite(key)
+  try {
+    unwrap(noted as Exit.Exit<void, Failure>)
+  } catch (error) {
+    errors.add(error)
+    throw error
+  }
 }
 
 const viewCollection = <A, In>(run: Run, collection: Collection<A, In>): TransactionCollection<A, In> => {
@@ -90,10 +96,23 @@ const view = (run: Run): Transaction => {
   }
 }
 
-const awaitRemedy = "await every read of tx; instead of forEach(async …), use for … of or Promise.all"
-
-const refuseLateWrite = (what: string): Failure =>
-  invalid(`the transaction wrote ${what} after its function had returned, so nothing was changed: ${awaitRemedy}`)
+/** Waits for the code that the function has left running. Returns a refusal if an error got lost in that. */
+const finish = async (
+  { attempt, calls, errors, reads, runner }: Run,
+  site: CallSite | undefined
+): Promise<Failure | undefined> => {
+  attempt.hasReturned = true
+  const open = await reads.settle()
+  const unseen = errors.isEmpty ? null : await errors.find()
+  if (unseen !== null) {
+    const what = `did not see the error of a call (${unseen.message})`
+    return invalid(`the transaction ${what}, so nothing was changed: ${awaitRemedy}`)
+  }
+  if (open !== null && attempt.lateWrite === null) {
+    runner.fork(warnOfSlip(calls.store, `returns while ${open} is open`, `It should ${awaitRemedy}`, site))
+  }
+  return undefined
+}
 
 /** An error of `f` becomes a defect, so that the caller gets the same object. */
 const toBody = <A>(
@@ -101,34 +120,32 @@ const toBody = <A>(
   f: (tx: Transaction) => A | PromiseLike<A>,
   site: CallSite | undefined
 ): (attempt: Attempt, calls: OuterCalls) => Effect.Effect<A, Failure> => {
-  const call = bindToCaller(async (run: Run): Promise<A> => {
-    const { attempt, calls, reads } = run
+  const call = bindToCaller(async (run: Run): Promise<Exit.Exit<A, Failure>> => {
+    const { attempt, calls } = run
     // The function starts outside of the fiber, so that an abort from within it finds the call's listener in place.
     await Promise.resolve()
     try {
       const result = await withinRun(calls, () => f(view(run)))
-      const openKey = reads.hasRead ? await reads.settle() : null
-      if (openKey === null) return result
-      const what = `returns while its read of ${JSON.stringify(openKey)} is open`
-      if (reads.lateWrite === null) runner.fork(warnOfSlip(calls.store, what, `It should ${awaitRemedy}`, site))
-      return result
+      const refusal = await finish(run, site)
+      return refusal === undefined ? Exit.succeed(result) : Exit.fail(refusal)
     } catch (error) {
       // The error of a call within the function, such as a read at the deadline, becomes that of the transaction.
       const isRefusal = error instanceof DistKvError && error.applied === "no"
-      throw isRefusal && calls.hasWritten ? Object.assign(error, describeOuterWrites(error.message)) : error
+      throw isRefusal && calls.hasWritten ? admitOuterWrites(error) : error
     } finally {
       attempt.isOver = true
     }
   })
   return (attempt, calls) => {
-    const checking: Array<Encoded> = []
-    const reads = new OpenReads()
-    return Effect.tap(
-      Effect.promise(() => call({ runner, attempt, calls, reads, checking })),
-      (): Effect.Effect<void, Failure> => {
-        if (reads.lateWrite !== null) return Effect.fail(refuseLateWrite(reads.lateWrite))
-        return checking.length === 0 ? Effect.void : Effect.all(checking, { discard: true })
-      }
+    const run: Run = { runner, attempt, calls, reads: new OpenReads(), errors: new UnseenErrors(), checking: [] }
+    preparingRuns.set(calls, run)
+    return Effect.flatten(Effect.promise(() => call(run))).pipe(
+      // A function that never ends is given up at the deadline, so this is not in its `finally`.
+      Effect.ensuring(Effect.sync(() => {
+        preparingRuns.delete(calls)
+        run.errors.end()
+      })),
+      Effect.tap(() => run.checking.length === 0 ? Effect.void : Effect.all(run.checking, { discard: true }))
     )
   }
 }

@@ -1,47 +1,35 @@
 /**
- * The reads of a `tx` that have no answer yet. If its function returns before them, it probably lacks an `await`.
+ * What the function of a transaction may still wait for: the reads of its `tx`, and the values that it prepares, such
+ * as the `ops` of a job. If it returns before them, it probably lacks an `await`.
  *
- * Invariant (I253): a write that follows a read at once is never left out of a commit; nothing is committed then.
+ * Invariant (I253): a write that follows one of these at once is never left out of a commit; nothing is committed then.
  */
 export class OpenReads {
-  /** What was first written after the function had returned. */
-  lateWrite: string | null = null
-  hasRead = false
-  /** The key or prefix of each read. */
-  private readonly open = new Map<Promise<unknown>, unknown>()
-  private hasReturned = false
+  /** For each, the words that name it in a warning. Null if it may belong to another request. */
+  private readonly open = new Map<Promise<unknown>, (() => string) | null>()
 
   private get isEmpty(): boolean {
     return this.open.size === 0
   }
 
-  add(read: Promise<unknown>, key: unknown): void {
-    this.hasRead = true
-    this.open.set(read, key)
+  add(read: Promise<unknown>, describe: (() => string) | null): void {
+    this.open.set(read, describe)
   }
 
   remove(read: Promise<unknown>): void {
     this.open.delete(read)
   }
 
-  noteWrite(key: string | undefined): void {
-    if (this.hasReturned) this.lateWrite ??= key === undefined ? "to tx" : JSON.stringify(key)
-  }
-
-  /**
-   * Waits for the code behind all reads, and for the reads of that. Returns the key of the first read that was open,
-   * or null.
-   */
+  /** Waits for the code behind all reads, and for the reads of that. Names the first that was open, or returns null. */
   async settle(): Promise<string | null> {
-    this.hasReturned = true
     // The code behind an answered read may be some microtasks away. This lets it run, without a turn of the event loop.
     if (this.isEmpty) await new Promise((resolve) => process.nextTick(resolve))
     if (this.isEmpty) return null
-    const [key] = this.open.values()
+    const describe = [...this.open.values()].find((one) => one !== null)
     while (!this.isEmpty) {
       await Promise.allSettled(this.open.keys())
       await new Promise((resolve) => void setImmediate(resolve))
     }
-    return String(key)
+    return describe?.() ?? null
   }
 }

@@ -2,6 +2,7 @@
  * Exit statuses: 0 success · 1 failed, without effect · 2 usage · 3 key not found · 4 compare failed · 5 no leader ·
  * 6 outcome unknown · 7 not authorised · 8 lock lost · 126 and 127 as in a shell, if a command cannot be run.
  */
+import { combineOutcomes } from "@distkv/core/internal"
 import { Cause, Exit, Schema } from "effect"
 import { CliError } from "effect/cli"
 
@@ -32,6 +33,8 @@ export class PartlyDone extends Schema.TaggedError<PartlyDone>()("PartlyDone", {
   progress: Schema.String,
   /** The same for `--json`. */
   counts: Schema.Record(Schema.String, Schema.Int),
+  /** The outcome of the steps before the failure. */
+  earlier: Schema.Literals(["stored", "unknown", "no"]),
   failure: Schema.Defect()
 }) {
   override get message() {
@@ -67,11 +70,15 @@ const byTag: Readonly<Record<string, ExitStatus>> = {
   InvalidRequest: ExitStatus.usage
 }
 
-/** The exit status for an error. It is 6 for every error that leaves the outcome unknown. */
+/** The exit status for an error. If the command may have taken effect, it is 6 instead of 1. */
 export const statusForError = (error: unknown): ExitStatus => {
   if (CliError.isCliError(error)) return ExitStatus.usage
   if (error instanceof CommandFailed) return error.status
-  if (error instanceof PartlyDone) return statusForError(error.failure)
+  if (error instanceof PartlyDone) {
+    const status = statusForError(error.failure)
+    const mayBeStored = combineOutcomes("no", [error.earlier]) === "unknown"
+    return status === ExitStatus.failed && mayBeStored ? ExitStatus.outcomeUnknown : status
+  }
   if (typeof error !== "object" || error === null) return ExitStatus.failed
   if ("denied" in error && error.denied !== undefined) return ExitStatus.notAuthorised
   const tag = "_tag" in error && typeof error._tag === "string" ? byTag[error._tag] : undefined

@@ -1,7 +1,7 @@
 /** Reports failures on standard error: a line for people, or a JSON object for programs. */
 import { problemOf } from "@distkv/client/internal"
 import type { ServiceError } from "@distkv/core"
-import { environmentName, SettingText } from "@distkv/core/internal"
+import { combineOutcomes, environmentName, SettingText } from "@distkv/core/internal"
 import { Cause, Config, Effect, Option } from "effect"
 import { CliError } from "effect/cli"
 import { ExitStatus, OutputFailed, PartlyDone, statusForError } from "./ExitStatus.ts"
@@ -12,7 +12,7 @@ export interface FailureJson {
   /** The name of an error of the service or of HTTP, or `Usage`, `Failed`, `OutputFailed` or `Defect`. */
   readonly code: string
   readonly message: string
-  /** The effect of the last call of the command; null for reads. */
+  /** The effect of the whole command; null for reads. */
   readonly applied: "no" | "unknown" | null
   readonly [field: string]: unknown
 }
@@ -28,7 +28,8 @@ const errorMessage = (error: unknown): string => error instanceof Error ? error.
 /** An error's fields as the HTTP interface writes them. */
 const encodeFailure = Effect.fnUntraced(function*(error: unknown): Effect.fn.Return<FailureJson> {
   if (error instanceof PartlyDone) {
-    return { ...(yield* encodeFailure(error.failure)), message: error.message, ...error.counts }
+    const last = yield* encodeFailure(error.failure)
+    return { ...last, message: error.message, applied: combineOutcomes(last.applied, [error.earlier]), ...error.counts }
   }
   const message = errorMessage(error)
   if (error instanceof OutputFailed) return { code: error._tag, message, applied: "unknown" }

@@ -53,7 +53,7 @@ it.live("it waits no longer than its timeout, and then tells how far it came", (
     Effect.fnUntraced(function*() {
       yield* fill(10_100)
       const { status, stderr, stdout } = yield* run("delete", "--prefix", "k", "--timeout", "20s")
-      assert.deepStrictEqual([status, stdout], [1, ""])
+      assert.deepStrictEqual([status, stdout], [6, ""])
       assert.match(stderr, /distkv: .*4,?000/)
     }),
     refusing((call) => call === 3, 21_000)

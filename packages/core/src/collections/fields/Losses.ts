@@ -1,5 +1,6 @@
 /** Warns of the stored fields that the writes to a collection have lost: once for each store, prefix and field. */
 import { Effect } from "effect"
+import { identifyStore } from "../../requests/StoreIdentity.ts"
 import { type Path, toPattern } from "./StoredJson.ts"
 
 const notKnown = "which its schema does not know"
@@ -41,7 +42,8 @@ export class Losses {
   private readonly warned: Map<string, Map<string, LossCause>>
   private readonly pending = new Map<string, { readonly cause: LossCause; readonly path: Path }>()
 
-  constructor(store: object, prefix: string) {
+  constructor(kv: object, prefix: string) {
+    const store = identifyStore(kv)
     this.prefix = prefix
     this.warned = warnedByStore.get(store) ?? new Map()
     warnedByStore.set(store, this.warned)

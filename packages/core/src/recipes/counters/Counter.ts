@@ -4,7 +4,7 @@ import { DistKv } from "../../DistKv.ts"
 import { capture } from "../../domain/calls/Capture.ts"
 import { describeWrite } from "../../requests/slips/Accesses.ts"
 import { captureWithinRun, noteWhenRun } from "../../requests/slips/FiberCalls.ts"
-import { identifyStore } from "../../requests/slips/OuterCalls.ts"
+import { identifyStore, learnStore } from "../../requests/StoreIdentity.ts"
 import type { IncrementError, IncrementResult } from "./Increment.ts"
 import { findSums, type IncrementOptions } from "./Sums.ts"
 
@@ -19,7 +19,11 @@ export const Counter = {
     const site = captureWithinRun(Counter.increment)
     return Effect.flatMap(
       DistKv,
-      (kv) => noteWhenRun(identifyStore(kv), describeWrite, key, site, findSums(kv).increment(key, captured))
+      (kv) =>
+        Effect.flatMapEager(
+          learnStore(kv),
+          () => noteWhenRun(identifyStore(kv), describeWrite, key, site, findSums(kv).increment(key, captured))
+        )
     )
   }
 }

@@ -10,6 +10,7 @@ import type { ServiceError, StorageFull } from "../../DistKvError.ts"
 import type { Lease } from "../../DistKvLeases.ts"
 import type { LeaseId } from "../../domain/Lease.ts"
 import { type DurationInput, millisOf, monotonicMs } from "../../domain/Milliseconds.ts"
+import { identifyStore, learnStore } from "../../requests/StoreIdentity.ts"
 import { findTimeSkips, keepThroughSkips } from "../../TimeSkips.ts"
 import { Guard, Op } from "../../Txn.ts"
 import { sleepUntil } from "../Store.ts"
@@ -72,11 +73,11 @@ const grantWithClaim = Effect.fnUntraced(function*(
   return { id, ttl }
 })
 
-const leasesInUse = new WeakMap<DistKv["Service"], Set<() => LeaseId | undefined>>()
+const leasesInUse = new WeakMap<object, Set<() => LeaseId | undefined>>()
 
-/** The process leases of a store handle, for a node's thread that revokes them when the process exits. */
+/** The process leases of a store and its wrappers, for a node's thread that revokes them when the process exits. */
 export const listProcessLeases = (kv: DistKv["Service"]): ReadonlyArray<LeaseId> =>
-  [...leasesInUse.get(kv) ?? []].flatMap((findId) => findId() ?? [])
+  [...leasesInUse.get(identifyStore(kv)) ?? []].flatMap((findId) => findId() ?? [])
 
 /** Closing the scope revokes the lease. */
 export const makeProcessLease = Effect.fnUntraced(function*(
@@ -85,8 +86,10 @@ export const makeProcessLease = Effect.fnUntraced(function*(
 ): Effect.fn.Return<ProcessLease, never, Scope.Scope> {
   let current: Tenure | null = null
   const findId = (): LeaseId | undefined => current?.id
-  leasesInUse.set(kv, (leasesInUse.get(kv) ?? new Set()).add(findId))
-  yield* Effect.addFinalizer(() => Effect.sync(() => leasesInUse.get(kv)?.delete(findId)))
+  yield* learnStore(kv)
+  const store = identifyStore(kv)
+  leasesInUse.set(store, (leasesInUse.get(store) ?? new Set()).add(findId))
+  yield* Effect.addFinalizer(() => Effect.sync(() => leasesInUse.get(store)?.delete(findId)))
   yield* Effect.addFinalizer(() =>
     current === null ? Effect.void : Effect.flatMap(
       revokeEventually(kv, current.id, { waitMs: revokeMs }),

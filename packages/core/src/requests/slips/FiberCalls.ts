@@ -1,7 +1,8 @@
 /** Tells by a fiber reference which calls of the Effect API come from the function of a transaction. */
-import { Context, Effect, Exit, Fiber, Stream } from "effect"
+import { Context, Effect, Exit, Fiber, Latch, Stream } from "effect"
+import { identifyStore } from "../StoreIdentity.ts"
 import { type AnyCall, type CallTable, type DescribeCall, wrapCalls } from "./Accesses.ts"
-import { hasOpenRuns, identifyStore, type OuterCalls } from "./OuterCalls.ts"
+import { hasOpenRuns, type OuterCalls } from "./OuterCalls.ts"
 import { type CallSite, captureCallSite } from "./SlipWarnings.ts"
 
 export const CurrentRun: Context.Reference<OuterCalls | undefined> = Context.Reference("distkv/CurrentRun", {
@@ -18,6 +19,19 @@ export const captureWithinRun = (callee: (...args: never) => unknown): CallSite 
 /** For the store's own calls and background work. The fiber that calls this must be the one that runs the Effect. */
 export const outsideOfRun = <A, E, R>(make: () => Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   findCurrentRun() === undefined ? make() : Effect.provideService(Effect.suspend(make), CurrentRun, undefined)
+
+/** If the function of a transaction returns while this call runs in another fiber, its commit waits. */
+export const keepingRunOpen = <A, E, R>(call: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  Effect.suspend(() => {
+    const run = findCurrentRun()
+    if (run === undefined) return call
+    const answered = Latch.makeUnsafe()
+    run.openReads.add(answered)
+    return Effect.onExit(call, () => {
+      run.openReads.delete(answered)
+      return answered.open
+    })
+  })
 
 /** Notes the call if it runs within a transaction. The calls that it is made of are not noted again. */
 export const noteWhenRun = <A, E, R>(

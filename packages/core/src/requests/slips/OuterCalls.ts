@@ -4,7 +4,7 @@
  * Invariant (I252): such a call is executed as anywhere else. It is noted only while the run lasts, and only if it is
  * for the same store.
  */
-import { Effect, Result } from "effect"
+import { Effect, type Latch, Result } from "effect"
 import { isWithin, type KeyInterval } from "../../domain/KeyInterval.ts"
 import type { DescribeCall } from "./Accesses.ts"
 import { type CallSite, warnOfSlip } from "./SlipWarnings.ts"
@@ -14,9 +14,6 @@ const maxKeys = 10_000
 const maxRanges = 16
 
 export const repeatsWithEachRun = "That is no part of the transaction, and repeats with each of its runs"
-
-/** Each store has a `members` of its own, which a wrapper such as `{ ...kv, set }` shares with it. */
-export const identifyStore = (kv: object): object => (kv as { readonly members?: object }).members ?? kv
 
 /** The runs that have not ended. While there are none, a call need not look for its own. */
 let openRuns = 0
@@ -32,6 +29,8 @@ export class OuterCalls {
   readonly store: object
   /** Includes the earlier runs of the same transaction. */
   hasWritten = false
+  /** With Effect, the reads of `tx` and the `ops` of jobs that have no answer yet. Each opens when it has one. */
+  readonly openReads: Set<Latch.Latch> = new Set()
   /** The run within which this one's transaction was started. */
   private parent: OuterCalls | undefined
   private reads: Reads | null = null

@@ -2,6 +2,7 @@
  * The fixed windows behind all limiters. A count is the store's counter, and the hits that this process has not
  * written: those on a key that was over its limit already, those during an outage, and deferred ones.
  */
+import { withCombinedOutcome } from "@distkv/core/internal/commits"
 import type { DistKv } from "../../api/DistKv.ts"
 import { checkArguments, invalid, toTtl } from "../Checks.ts"
 import { toKeyPart } from "../Keys.ts"
@@ -81,8 +82,13 @@ export class Counters {
     const before = await this.read(key)
     if (before === null || before.hits <= 0) return before
     const after = await this.add(key, -1, windowMs, Infinity)
-    // The window has ended since the read, or another refund was faster.
-    return after.hits < 0 ? { ...await this.add(key, 1, windowMs, Infinity), hits: 0 } : after
+    if (after.hits >= 0) return after
+    try {
+      // The window has ended since the read, or another refund was faster.
+      return { ...await this.add(key, 1, windowMs, Infinity), hits: 0 }
+    } catch (error) {
+      throw withCombinedOutcome(error, ["stored"])
+    }
   }
 
   read(key: string): Promise<Count | null> {

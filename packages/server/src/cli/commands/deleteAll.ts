@@ -47,7 +47,8 @@ const deleteInSteps = Effect.fnUntraced(function*(
         deleted === 0 ? failure : new PartlyDone({
           failure,
           progress: `${deleted} keys were already deleted; run the same command again to delete the rest`,
-          counts: { deleted }
+          counts: { deleted },
+          earlier: "stored"
         })
     )
     deleted += step.deleted

@@ -60,7 +60,8 @@ const explainStop = (failure: CommandFailed | StoreError, { mayHaveStoredMore, s
     ? "Nothing was stored"
     : `${mayHaveStoredMore ? "At least " : ""}${countKeys(stored)} ${stored === 1 ? "was" : "were"} already stored; ` +
       "run the import again to store the rest"
-  return new PartlyDone({ failure, progress, counts: { stored } })
+  const earlier = stored > 0 ? "stored" : mayHaveStoredMore ? "unknown" : "no"
+  return new PartlyDone({ failure, progress, counts: { stored }, earlier })
 }
 
 export const importKeys = Effect.fnUntraced(function*(flags: ImportFlags) {

@@ -1,5 +1,5 @@
 /** The flags of `queues` that change jobs, a queue or a schedule. */
-import { withStepRetries } from "@distkv/core/internal"
+import { withSeveralCommits, withStepRetries } from "@distkv/core/internal"
 import {
   actOnJob,
   actOnJobs,
@@ -9,7 +9,7 @@ import {
   triggerSchedule
 } from "@distkv/jobs/internal/reports"
 import { Effect, Stream } from "effect"
-import { failed } from "../ExitStatus.ts"
+import { failed, PartlyDone } from "../ExitStatus.ts"
 import { Json } from "../Flags.ts"
 import { printJson, printLine } from "../Output.ts"
 import { describeSteps, withProgress } from "../Progress.ts"
@@ -55,20 +55,25 @@ const changeAll = ({ timeout }: ChangeFlags, action: JobAction, state: string) =
     const { noun, verb } = words[action]
     const result = yield* withProgress({ isLogged: !(yield* Json) }, (show) => {
       const showCount = (isWaiting: boolean): void => show(describeSteps(verb, counts.done, noun, isWaiting))
-      const kv = withStepRetries(queue.kv, { timeout, onWait: () => showCount(true) })
-      const steps = readPages((after) =>
-        Effect.map(actOnJobs({ ...queue, kv }, action, state, after), ({ damaged, done, next }) => {
-          counts.done += done
-          counts.damaged += damaged
-          if (next != null) showCount(false)
-          return { items: [], next }
-        })
-      )
-      return Effect.result(Stream.runDrain(steps))
+      const patient = withStepRetries(queue.kv, { timeout, onWait: () => showCount(true) })
+      const steps = (kv: NamedQueue["kv"]) =>
+        readPages((after) =>
+          Effect.map(actOnJobs({ ...queue, kv }, action, state, after), ({ damaged, done, next }) => {
+            counts.done += done
+            counts.damaged += damaged
+            if (next != null) showCount(false)
+            return { items: [], next }
+          })
+        )
+      return Effect.result(withSeveralCommits(patient, (kv) => Stream.runDrain(steps(kv))))
     })
     if (result._tag === "Success" || counts.done > 0) yield* report(action, counts.done)
     yield* Effect.fromResult(result)
-    if (counts.damaged > 0) return yield* failed(`damaged elements were not retried: ${counts.damaged}; use --drop-all`)
+    if (counts.damaged === 0) return
+    const failure = failed(`damaged elements were not retried: ${counts.damaged}; use --drop-all`)
+    if (counts.done === 0) return yield* failure
+    const progress = `The others were ${verb}`
+    return yield* new PartlyDone({ failure, progress, counts: { [verb]: counts.done }, earlier: "stored" })
   })
 
 const changePause = (action: "pause" | "resume") => (queue: NamedQueue) =>
@@ -85,7 +90,7 @@ const trigger = Effect.fnUntraced(function*(queue: NamedQueue) {
 })
 
 /** The changes that the flags ask for. */
-export const listChanges = (flags: ChangeFlags): ReadonlyArray<ReturnType<typeof changeOne>> =>
+export const listChanges = (flags: ChangeFlags): ReadonlyArray<ReturnType<typeof changeOne | typeof changeAll>> =>
   [
     flags.retry !== undefined && changeOne("retry", flags.retry),
     flags.drop !== undefined && changeOne("drop", flags.drop),

@@ -148,8 +148,12 @@ it.live("says how far it came, and a second run finishes", () => {
     Effect.fnUntraced(function*() {
       const { status, stderr } = yield* importFile(makeLines(1500), "--json")
       const stored = Object.keys(yield* readStore).length
-      assert.deepStrictEqual([status, stored], [1, 3 * 128])
-      expect(JSON.parse(stderr.slice(stderr.indexOf("{")))).toMatchObject({ code: "Overloaded", stored })
+      assert.deepStrictEqual([status, stored], [6, 3 * 128])
+      expect(JSON.parse(stderr.slice(stderr.indexOf("{")))).toMatchObject({
+        code: "Overloaded",
+        applied: "unknown",
+        stored
+      })
       assert.include(stderr, "384 keys were already stored; run the import again")
       isRefusing = false
       expect(yield* importAsJson(makeLines(1500))).toMatchObject({ new: 1500 - stored, equal: stored })

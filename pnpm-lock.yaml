@@ -381,6 +381,9 @@ importers:
         specifier: workspace:*
         version: link:../transport-ssh
     devDependencies:
+      '@distkv/effect':
+        specifier: workspace:*
+        version: link:../effect
       '@distkv/harness':
         specifier: workspace:*
         version: link:../../tests/harness

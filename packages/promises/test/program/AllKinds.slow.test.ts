@@ -7,6 +7,7 @@ import { assert, describe, it } from "vitest"
 import { open } from "../../src/index.ts"
 import { forEachKind } from "../Kinds.ts"
 import { Caller } from "./Caller.ts"
+import { listUndecidedCalls } from "./CommitCases.ts"
 import { play, type Seen } from "./Program.ts"
 import { takeAll } from "./Step.ts"
 
@@ -27,6 +28,11 @@ describe.each(listSeeds(isFull ? 10 : 1))("seed %i:", (seed) => {
     // Only a store in memory can skip time, so no other could give the same result.
     // The dashboard takes requests, which cannot be copied. It has a test of its own on all kinds.
     assert.deepStrictEqual(careful.listUnusedCalls(), ["kv.dashboard", "kv.advanceTime", ...hidden])
+  })
+
+  it("each call has its commits failed in CommitCases.ts, or a reason there why not", async () => {
+    await (reference ??= playCarefully())
+    assert.deepStrictEqual(listUndecidedCalls(careful.offered), [])
   })
 
   forEachKind((store) =>

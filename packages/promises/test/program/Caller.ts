@@ -50,7 +50,8 @@ const overwrite = (value: unknown): void => {
 export class Caller {
   /** The callbacks that ran in the context of another call. */
   readonly strays: Array<string> = []
-  private readonly offered = new Set<string>()
+  /** The names of all calls that it has found. */
+  readonly offered: Set<string> = new Set()
   private readonly made = new Set<string>()
   private readonly storage = new AsyncLocalStorage<Context>()
   private readonly shared: Array<unknown> = []

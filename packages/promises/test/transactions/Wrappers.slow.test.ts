@@ -1,0 +1,110 @@
+/** What belongs to a store also holds through a wrapper that is made for each request. */
+import { RemoteDistKv } from "@distkv/client"
+import { Collection, Counter, DistKv, DistKvLayer, Transaction } from "@distkv/core"
+import { listProcessLeases } from "@distkv/core/internal"
+import { JobQueue } from "@distkv/jobs"
+import { HttpServer } from "@distkv/server"
+import { Array as Arr, Clock, Effect, Latch, Layer, Logger, Option, Schema, type Scope } from "effect"
+import { assert, describe, it } from "vitest"
+
+type Service = DistKv["Service"]
+
+/** Like a wrapper for traces, it keeps no function, Effect or group of calls as it is. */
+const wrapMember = (member: unknown): unknown => {
+  if (Effect.isEffect(member)) return Effect.withSpan(member as Effect.Effect<unknown>, "kv")
+  if (typeof member === "function") return (...args: Array<unknown>): unknown => member(...args)
+  return Object.fromEntries(Object.entries(member as object).map(([name, part]) => [name, wrapMember(part)]))
+}
+
+const wrappers: Readonly<Record<string, (kv: Service) => Service>> = {
+  "a spread": (kv) => ({ ...kv }),
+  "a wrapper made member by member": (kv) => wrapMember(kv) as Service,
+  "a Proxy": (kv) =>
+    new Proxy(kv, { get: (target, name) => name in target ? wrapMember(Reflect.get(target, name)) : undefined })
+}
+
+const stores: Readonly<Record<string, Layer.Layer<DistKv, unknown>>> = {
+  embedded: DistKvLayer.memory,
+  remote: Layer.unwrap(HttpServer.useSync(({ url }) => RemoteDistKv.layer({ endpoints: [url] }))).pipe(
+    Layer.provide(HttpServer.layerBound({ port: 0 })),
+    Layer.provide(DistKvLayer.memory)
+  )
+}
+
+const patiently = { timeout: "60s" } as const
+
+const cases = Object.keys(stores).flatMap((store) => Object.keys(wrappers).map((wrapper) => [store, wrapper] as const))
+
+describe.each(cases)("%s, with %s for each request", (store, wrapper) => {
+  const wrap = wrappers[wrapper]!
+  const request = <A, E, R>(call: Effect.Effect<A, E, R>) => Effect.updateService(call, DistKv, wrap)
+  /** Returns the lines of the log. */
+  const run = async (body: () => Generator<Effect.Effect<unknown, unknown, DistKv | Scope.Scope>, void, never>) => {
+    const log: Array<string> = []
+    await Effect.scoped(Effect.gen(body)).pipe(
+      Effect.provide(
+        Layer.provideMerge(stores[store]!, Logger.layer([Logger.make(({ message }) => log.push(String(message)))]))
+      ),
+      Effect.runPromise
+    )
+    return log
+  }
+
+  it("transactions on one key take turns, and each writes through its own wrapper", () =>
+    run(function*() {
+      const [kv, commits] = [yield* DistKv, Arr.replicate(0, 30)]
+      const add = Transaction.run((tx) =>
+        Effect.flatMap(tx.get("n"), (entry) => {
+          return tx.set("n", String(Option.match(entry, { onNone: () => 1, onSome: ({ version }) => version + 1 })))
+        }), patiently)
+      const counting = (n: number): Service => ({ ...kv, txn: (txn, options) => (commits[n]!++, kv.txn(txn, options)) })
+      yield* Effect.forEach(commits, (_, n) => Effect.provideService(request(add), DistKv, counting(n)), {
+        concurrency: "unbounded"
+      })
+      assert.strictEqual((yield* kv.get("n")).version, 30)
+      // Without turns, all but one of the first commits would fail.
+      assert.isBelow(commits.reduce((sum, count) => sum + count), 45)
+      assert.notInclude(commits, 0)
+    }))
+
+  it("a transaction does not promise a safe retry after a write without tx", () =>
+    run(function*() {
+      const kv = yield* DistKv
+      for (const write of [Effect.asVoid(kv.set("a", "")), Effect.asVoid(request(Counter.increment("b")))]) {
+        const slip = Transaction.run((tx) => Effect.andThen(write, tx.set("c", "", { ifRevision: 1 })), patiently)
+        assert.include(yield* Effect.flip(request(slip)), { _tag: "CompareFailed", applied: "unknown" })
+      }
+    }))
+
+  it("jobs of the same millisecond keep their order", () =>
+    run(function*() {
+      const clock = yield* Clock.Clock
+      const still: Clock.Clock = Object.assign(Object.create(clock), { currentTimeMillis: Effect.succeed(1) })
+      const make = JobQueue.make("mails", Schema.Int)
+      for (const n of Arr.range(1, 10)) {
+        yield* Effect.provideService((yield* request(make)).add(n), Clock.Clock, still)
+      }
+      const { jobs } = yield* (yield* make).list({ state: "waiting" })
+      assert.deepStrictEqual(jobs.map(({ data }) => data), Arr.range(1, 10))
+    }))
+
+  it("the exit of the process finds the lease of a worker", () =>
+    run(function*() {
+      const [queue, worked] = [yield* request(JobQueue.make("mails", Schema.Int)), Latch.makeUnsafe()]
+      yield* queue.add(1)
+      yield* queue.work(() => worked.open)
+      yield* worked.await
+      assert.lengthOf(listProcessLeases(yield* DistKv), 1)
+    }))
+
+  it("a lost field gets one warning", async () => {
+    const log = await run(function*() {
+      for (const key of ["a", "b"]) {
+        yield* (yield* DistKv).set(`users/${key}`, '{"n":1,"unknown":1}')
+        const users = yield* request(Collection.make("users/", Schema.Struct({ n: Schema.Int })))
+        yield* users.update(key, ({ n }) => ({ n: n + 1 }))
+      }
+    })
+    assert.lengthOf(log.filter((line) => line.includes('"unknown"')), 1)
+  })
+})

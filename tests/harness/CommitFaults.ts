@@ -1,5 +1,6 @@
 /** Fails each call of the store that one call of a user makes, in turn, and compares its `applied` with the store. */
 import { setTimeout as sleep } from "node:timers/promises"
+import { inspect } from "node:util"
 import { assert } from "vitest"
 
 /** `refuse`: the store's call fails without effect. `lose`: it is executed, and its answer is lost. */
@@ -86,7 +87,8 @@ export const failEachCommit = async (
   { cleansUp = false, persists = false }: CommitTerms = {}
 ): Promise<ReadonlyArray<string>> => {
   const plain = await play(prepare, { at: Infinity, fault: null, refusals: 0 })
-  const expected = await plain.readChanges().finally(plain.close)
+  const expected = await plain.readChanges()
+  await plain.close()
   assert.isNull(plain.error)
   assert.include(plain.kinds, "write")
   const plans = plain.kinds.flatMap((kind, at): ReadonlyArray<Plan> =>
@@ -104,12 +106,12 @@ export const failEachCommit = async (
     const judge = async (): Promise<string | false> => {
       if (error === null) return String(await readChanges()) !== String(expected) && "it succeeds with other changes"
       if (error.applied === "unknown") return !hasWritten && !cleansUp && 'it says "unknown" without any write'
-      if (error.applied === undefined) return `it fails without applied: ${String(error as unknown)}`
+      if (error.applied === undefined) return `it fails without applied: ${inspect(error)}`
       await sleep(lateWritesMs)
       const { length } = await readChanges()
       return length > 0 && `it says ${JSON.stringify(error.applied)} after ${length} changes`
     }
-    verdicts.push(judge().then((found) => found && problems.push(`${describePlan(plan)}: ${found}`)).finally(close))
+    verdicts.push(judge().then((found) => found && problems.push(`${describePlan(plan)}: ${found}`)).then(close))
   }
   await Promise.all(verdicts)
   return problems

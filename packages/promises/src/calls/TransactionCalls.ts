@@ -37,7 +37,7 @@ interface Run extends PreparingRun {
 /** `close` waits for the transaction as a whole, so it must not refuse its reads. */
 const read = <A, B>(
   { reads, runner }: Run,
-  key: string,
+  key: unknown,
   reading: Effect.Effect<A, Failure>,
   convert: (found: A) => B
 ): Promise<B> => {

@@ -72,6 +72,6 @@ export const openTrial = async (
   return {
     call: await prepare(kv, service),
     read: () => runtime.runPromise(read),
-    close: () => kv.close().finally(() => runtime.dispose())
+    close: () => kv.close().then(() => runtime.dispose())
   }
 }

@@ -37,8 +37,9 @@ export interface CommitTerms {
 interface Plan {
   /** The number of the first call that fails, from 0 on. */
   readonly at: number
-  readonly fault: CommitFault
-  /** The number of calls behind it that are refused. */
+  /** For that call and the next ones. */
+  readonly faults: ReadonlyArray<CommitFault>
+  /** The number of calls behind those that are refused. */
   readonly refusals: number
 }
 
@@ -58,12 +59,13 @@ const listChanges = (before: StoredState, after: StoredState): ReadonlyArray<str
   return [...changes, ...Array.from(left, () => "a key is deleted")].sort()
 }
 
-const play = async (prepare: (choose: ChooseFault) => Promise<CommitTrial>, { at, fault, refusals }: Plan) => {
+const play = async (prepare: (choose: ChooseFault) => Promise<CommitTrial>, { at, faults, refusals }: Plan) => {
   const seen = { isCalling: false, kinds: [] as Array<"read" | "write">, hasWritten: false }
   const trial = await prepare((kind) => {
     if (!seen.isCalling) return null
     const behind = seen.kinds.push(kind) - 1 - at
-    const chosen = behind === 0 ? fault : behind > 0 && behind <= refusals ? "refuse" : null
+    const planned = behind < 0 || behind >= faults.length + refusals ? null : faults[behind] ?? "refuse"
+    const chosen = kind === "read" && planned !== null ? "refuse" : planned
     seen.hasWritten ||= kind === "write" && chosen !== "refuse"
     return chosen
   })
@@ -74,9 +76,19 @@ const play = async (prepare: (choose: ChooseFault) => Promise<CommitTrial>, { at
   return { ...seen, error, close: trial.close, readChanges: async () => listChanges(before, await trial.read()) }
 }
 
-const describePlan = ({ at, fault, refusals }: Plan): string =>
-  `call ${at + 1} of the store ${fault === "lose" ? "has no answer" : "is refused"}` +
-  (refusals > 0 ? ", and later ones are refused" : "")
+const describePlan = ({ at, faults, refusals }: Plan): string =>
+  `from call ${at + 1} of the store on, ${faults.join(", ")}${refusals > 0 ? ", and refuse later ones" : ""}`
+
+const listPlans = (kinds: ReadonlyArray<"read" | "write">, refusals: number): ReadonlyArray<Plan> =>
+  kinds.flatMap((kind, at): ReadonlyArray<Plan> => {
+    if (kind === "read") return [{ at, faults: ["refuse"], refusals: 0 }]
+    const plans = [0, refusals].flatMap((later): ReadonlyArray<Plan> => [
+      { at, faults: ["refuse"], refusals: later },
+      { at, faults: ["lose"], refusals: later }
+    ])
+    // If writes run side by side, the first error is not the one that counts.
+    return kinds[at + 1] === "write" ? [...plans, { at, faults: ["refuse", "lose"], refusals }] : plans
+  })
 
 /**
  * A call that succeeds must have done all its work once. One that says "no" must have left nothing. One whose writes
@@ -86,22 +98,14 @@ export const failEachCommit = async (
   prepare: (choose: ChooseFault) => Promise<CommitTrial>,
   { cleansUp = false, persists = false }: CommitTerms = {}
 ): Promise<ReadonlyArray<string>> => {
-  const plain = await play(prepare, { at: Infinity, fault: null, refusals: 0 })
+  const plain = await play(prepare, { at: Infinity, faults: [], refusals: 0 })
   const expected = await plain.readChanges()
   await plain.close()
   assert.isNull(plain.error)
   assert.include(plain.kinds, "write")
-  const plans = plain.kinds.flatMap((kind, at): ReadonlyArray<Plan> =>
-    kind === "read"
-      ? [{ at, fault: "refuse", refusals: 0 }]
-      : [0, persists ? 2 : Infinity].flatMap((refusals) => [
-        { at, fault: "refuse", refusals },
-        { at, fault: "lose", refusals }
-      ])
-  )
   const problems: Array<string> = []
   const verdicts: Array<Promise<unknown>> = []
-  for (const plan of plans) {
+  for (const plan of listPlans(plain.kinds, persists ? 2 : Infinity)) {
     const { close, error, hasWritten, readChanges } = await play(prepare, plan)
     const judge = async (): Promise<string | false> => {
       if (error === null) return String(await readChanges()) !== String(expected) && "it succeeds with other changes"

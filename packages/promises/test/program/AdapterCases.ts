@@ -16,7 +16,9 @@ type Cache = Record<
 >
 
 const fill = async (kv: DistKv, count: number, toEntry: (n: number) => readonly [string, string]): Promise<void> => {
-  await Promise.all(Arr.chunksOf(Arr.makeBy(count, toEntry), 100).map((entries) => kv.setMany(entries)))
+  await Promise.all(
+    Arr.chunksOf(Arr.makeBy(count, toEntry), 100).map((entries) => kv.setMany(entries, { timeout: "60s" }))
+  )
 }
 
 /** A cache deletes the old value of a key whose write has failed. */

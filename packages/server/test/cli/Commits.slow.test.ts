@@ -50,7 +50,9 @@ const openTrial = async (prepare: Prepare, args: ReadonlyArray<string>, choose: 
   const [kv, { url }] = [Context.get(context, DistKv), Context.get(context, HttpServer)]
   return {
     call: async () => {
-      const { status, stderr } = await runtime.runPromise(runInProcess([...args, "--json", "--endpoint", url]))
+      const { status, stderr } = await runtime.runPromise(
+        runInProcess([...args, "--json", "--timeout", "60s", "--endpoint", url])
+      )
       if (status === 0) return
       const failure = JSON.parse(stderr)
       assert.strictEqual(status, failure.applied === "unknown" ? 6 : 1, stderr)
@@ -62,7 +64,10 @@ const openTrial = async (prepare: Prepare, args: ReadonlyArray<string>, choose: 
 }
 
 const fill: Prepare = DistKv.use((kv) =>
-  Effect.forEach(Arr.chunksOf(Arr.makeBy(10_001, (n) => [`k${n}`, ""] as const), 100), (some) => kv.setMany(some))
+  Effect.forEach(
+    Arr.chunksOf(Arr.makeBy(10_001, (n) => [`k${n}`, ""] as const), 100),
+    (some) => kv.setMany(some, { timeout: "60s" })
+  )
 )
 
 const until = <E>(check: Effect.Effect<boolean, E>): Effect.Effect<unknown, E> =>
@@ -86,7 +91,7 @@ const pauseSchedule: Prepare = Effect.scoped(Effect.gen(function*() {
   yield* schedule.pause
 }))
 
-it.concurrent.each<[string, Prepare]>([
+it.each<[string, Prepare]>([
   ["import FILE", Effect.void],
   ["delete --prefix k", fill],
   ["queues mails --retry-all", addJobs],

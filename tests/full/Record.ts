@@ -18,7 +18,7 @@ export interface Run {
 const header =
   "# Written by `npm run test:full`: variant, result, commit, end, seconds, CPU seconds, failures, first seed."
 
-/** A merge keeps the lines of both branches (`.gitattributes`), so the later run and the higher count of failures win. */
+/** A merge keeps the lines of both branches (`.gitattributes`), so the later run and the higher count win. */
 export const readRecord = (file: string): Map<string, Run> => {
   const runs = new Map<string, Run>()
   for (const line of readFileSync(file, "utf8").split("\n")) {

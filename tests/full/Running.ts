@@ -15,7 +15,7 @@ const withTimes = `sh -c "$1"; status=$?; times > "$2"; exit $status`
 const parseCpuSeconds = (text: string): number | undefined =>
   text === ""
     ? undefined
-    : text.matchAll(/(\d+)m([\d.]+)/g).reduce((sum, [, minutes, rest]) => sum + 60 * Number(minutes) + Number(rest), 0)
+    : [...text.matchAll(/(\d+)m([\d.]+)/g)].reduce((sum, [, min, sec]) => sum + 60 * Number(min) + Number(sec), 0)
 
 export const runVariantIn =
   (cwd: string, logFolder: string) => async (variant: Variant, seed: number): Promise<Outcome> => {

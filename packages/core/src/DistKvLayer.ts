@@ -30,6 +30,8 @@ import { withOwnDisk } from "./replicas/OwnDisk.ts"
 import * as Replica from "./replicas/Replica.ts"
 import { KeepsVotes, resolveReplica } from "./replicas/ReplicaSettings.ts"
 import { warnOfUnknownOptions } from "./requests/Warnings.ts"
+import { accessOf } from "./service/access/Access.ts"
+import { addRunningNode } from "./service/access/RunningNodes.ts"
 import { ReadRedisStatus } from "./service/backend/ReadRedisStatus.ts"
 import { awaitsJoin } from "./service/NotJoined.ts"
 import * as Service from "./service/Service.ts"
@@ -86,6 +88,7 @@ const make = Effect.fnUntraced(function*(
   if (settings.start === "await" && (replica?.peers.length ?? 0) === 0 && node.state.clusterId === null) {
     yield* Effect.logInfo(awaitsJoin(node.state))
   }
+  yield* addRunningNode({ nodeId: node.state.id, status: service.status, access: accessOf(service)! })
   return service
 })
 

@@ -1,12 +1,13 @@
 /** The HTTP interface of one node: `DistKv` served on an `HttpListener`. */
 import { type EncryptionJson, maxTimeoutMs } from "@distkv/client/internal"
 import { DistKv, type DurationInput, type InvalidRequest } from "@distkv/core"
-import { type Backend, backendFor, maxTimerMs, Spans } from "@distkv/core/internal"
-import { Context, Effect, Layer, Result, type Scope } from "effect"
+import { type Access, type Backend, backendFor, maxTimerMs, Spans } from "@distkv/core/internal"
+import { Context, Effect, Exit, Fiber, Layer, Result, Scope } from "effect"
 import { monitorEventLoopDelay } from "node:perf_hooks"
 import { getHeapStatistics } from "node:v8"
 import type { Pools } from "./access/admission/Limits.ts"
 import { listExpiringTokens, warnOfExpiringTokens } from "./access/Expiry.ts"
+import { type FollowedNode, followNode } from "./access/FollowedNode.ts"
 import { type GateOptions, openGate } from "./access/Gate.ts"
 import type { EtcdParts, EtcdServer } from "./etcd/EtcdServer.ts"
 import { Dispatcher } from "./http/Dispatcher.ts"
@@ -45,7 +46,10 @@ export interface HttpServerOptions extends GateOptions {
   readonly encryption?: EncryptionJson | undefined
 }
 
-/** The running HTTP interface of a node. Its Layers serve the `DistKv` that they are given. */
+/**
+ * The running HTTP interface of a node. Its Layers serve the `DistKv` that they are given, which may be a wrapper. They
+ * require the tokens of the node behind it. If that node runs in another process, they know no tokens, and warn.
+ */
 export class HttpServer extends Context.Service<HttpServer, {
   readonly host: string
   readonly port: number
@@ -61,7 +65,8 @@ export class HttpServer extends Context.Service<HttpServer, {
   /** Serves `DistKv` on an existing listener. */
   static readonly layer = (
     options: HttpServerOptions = {}
-  ): Layer.Layer<HttpServer, InvalidRequest, DistKv | HttpListener> => Layer.effect(HttpServer, make(options))
+  ): Layer.Layer<HttpServer, InvalidRequest, DistKv | HttpListener> =>
+    Layer.effect(HttpServer, Effect.flatMap(DistKv, (kv) => makeServer(options, followNode(kv))))
 
   /** Serves `DistKv` on a new listener, if the node does not need to know its HTTP address beforehand. */
   static readonly layerBound = (
@@ -71,18 +76,47 @@ export class HttpServer extends Context.Service<HttpServer, {
 }
 
 /** The server's fibers run without tracing. Only sampled requests switch it on. */
-const make = (options: HttpServerOptions) =>
-  Effect.withFiber((fiber) => Effect.withTracerEnabled(start(options, Spans.of(fiber)), false))
+export const makeServer = (
+  options: HttpServerOptions,
+  findNode: Effect.Effect<FollowedNode, never, Scope.Scope>
+): Effect.Effect<HttpServer["Service"], InvalidRequest, DistKv | HttpListener | Scope.Scope> =>
+  Effect.withFiber((fiber) =>
+    Effect.withTracerEnabled(Effect.flatMap(findNode, (node) => start(options, Spans.of(fiber), node)), false)
+  )
 
-const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spans | null) {
+/** Callers, streams and backends belong to one node. So for another node, all but the listener begins anew. */
+const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spans | null, node: FollowedNode) {
+  const listener = yield* HttpListener
+  const drainTimeoutMs = yield* checkTime("drainTimeout", options.drainTimeout ?? 5000, 0, Infinity)
+  const services = Context.pick(DistKv, HttpListener)(yield* Effect.context<DistKv | HttpListener>())
+  const whole = yield* Scope.fork(yield* Effect.scope)
+  const begin = Effect.fnUntraced(function*(access: Access | undefined) {
+    const scope = yield* Scope.fork(whole)
+    return { scope, shared: yield* Scope.provide(serve(options, spans, access), scope) }
+  })
+  let current = yield* begin(node.first)
+  const change = Effect.fnUntraced(function*(access: Access | undefined) {
+    listener.connections.destroy()
+    yield* Scope.close(current.scope, Exit.void)
+    // The options have passed their checks before.
+    current = yield* Effect.orDie(Effect.provide(begin(access), services))
+  }, Effect.uninterruptible)
+  const following = yield* Effect.forkScoped(node.follow(change), { startImmediately: true })
+  const draining = yield* Effect.cached(
+    Effect.andThen(Fiber.interrupt(following), () => drain(current.shared, listener, drainTimeoutMs))
+  )
+  yield* Effect.addFinalizer(() => draining)
+  return HttpServer.of({ host: listener.host, port: listener.port, url: listener.url, drain: draining })
+})
+
+const serve = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spans | null, access: Access | undefined) {
   const kv = yield* DistKv
   const listener = yield* HttpListener
   const context = yield* Effect.context()
   const run: Shared["run"] = Effect.runForkWith(context)
   // One timer covers the longest call and this time, so their sum is limited.
   const writeTimeoutMs = yield* checkTime("writeTimeout", options.writeTimeout ?? 30_000, 1, maxTimerMs - maxTimeoutMs)
-  const drainTimeoutMs = yield* checkTime("drainTimeout", options.drainTimeout ?? 5000, 0, Infinity)
-  const backend = backendFor(kv, run)
+  const backend = backendFor(kv, run, access)
   const gate = yield* openGate(backend, listener.host, options)
   const shared: Shared = {
     gate,
@@ -112,7 +146,6 @@ const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spa
   ))
   if (backend.access !== undefined) yield* Effect.forkScoped(warnOfExpiringTokens(backend.access.known))
   yield* countDropped(shared, listener)
-  const draining = yield* Effect.cached(drain(shared, listener, drainTimeoutMs))
   const { handle } = new Dispatcher(shared, yield* makeDecoder)
   const frames = makeFrames(shared, listener.server, backend, spans)
   shared.endless.add(() => frames.server.drain())
@@ -120,8 +153,7 @@ const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spa
   const own = refusePlainRequests(withTraces(shared, spans, backend.summary()?.nodeId, handle))
   const etcd = yield* startEtcd(options.etcd ?? false, { shared, backend, spans, server: listener.server })
   yield* listener.serve(etcd?.wrap(own) ?? own, frames.upgrade, etcd?.accept)
-  yield* Effect.addFinalizer(() => draining)
-  return HttpServer.of({ host: listener.host, port: listener.port, url: listener.url, drain: draining })
+  return shared
 })
 
 const startEtcd = Effect.fnUntraced(function*(

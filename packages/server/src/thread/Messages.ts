@@ -2,9 +2,10 @@
  * The messages between a service and its node's thread. They share one port with the frames of calls, which are bytes,
  * so that all arrive in order: every answer comes before `Closed`.
  */
-import type { LeaseId } from "@distkv/core"
+import type { LeaseId, NodeId } from "@distkv/core"
 import type { LogLevel, Tracer } from "effect"
 import type { MessagePort } from "node:worker_threads"
+import type { AccessCall, NodeLimits, TokenCopy } from "../access/DistantAccess.ts"
 import type { PackedFailure } from "./Failures.ts"
 
 export interface WorkerData {
@@ -33,10 +34,17 @@ export interface HttpAddress {
   readonly url: string
 }
 
+export interface StartedNode {
+  readonly nodeId: NodeId
+  readonly limits: NodeLimits
+  readonly http: HttpAddress | undefined
+}
+
 /** `resolve` and `bucketKeys` go to the service, the others to the node. */
 export type Request =
   | { readonly name: "drain" | "expectClose" | "reloadCertificate" | "reloadKeys" | "bucketKeys" }
   | { readonly name: "resolve"; readonly peer: string }
+  | { readonly name: "access"; readonly call: AccessCall }
 
 export type RequestMessage =
   | { readonly _tag: "Ask"; readonly id: number; readonly request: Request }
@@ -89,7 +97,9 @@ export type ToNode =
 export type ToService =
   | RequestMessage
   | Report
-  | { readonly _tag: "Started"; readonly http: HttpAddress | undefined }
+  | { readonly _tag: "Started"; readonly node: StartedNode }
+  /** It comes before `Started`, and after each change before any later answer. */
+  | { readonly _tag: "Tokens"; readonly tokens: ReturnType<TokenCopy["all"]> }
   /** `DistKv.stopped` has completed. */
   | { readonly _tag: "Stopped"; readonly failure: PackedFailure | undefined }
   /** The last message: the node has released everything. It has a failure if the start or the closing failed. */

@@ -3,12 +3,13 @@ import { Discovery, type StartError, StorageFailed } from "@distkv/core"
 import { describeThrown, Spans, trackHandle } from "@distkv/core/internal"
 import { Cause, Context, Deferred, Effect, Exit, References, Scope } from "effect"
 import { MessageChannel, type MessagePort, receiveMessageOnPort, type Worker } from "node:worker_threads"
+import { TokenCopy } from "../access/DistantAccess.ts"
 import { listLeasesIn } from "../local/StoreHandles.ts"
 import { type NodePlan, settingsOf } from "../plan/ServerPlan.ts"
 import { answerKeys, findGiveKeys, type GiveKeys, withGiveKeys } from "./BucketKeys.ts"
 import { isActive, makeGateMemory, shutGateSync } from "./CommitGate.ts"
 import { type PackedFailure, unpackFailure } from "./Failures.ts"
-import { type HttpAddress, reportBatch, type StatsLine, type ToNode, type ToService } from "./Messages.ts"
+import { reportBatch, type StartedNode, type StatsLine, type ToNode, type ToService } from "./Messages.ts"
 import { packPlan } from "./Options.ts"
 import { PortChannel } from "./PortChannel.ts"
 import { closeAtExit, type ExitingNode, writeLastLine } from "./ProcessExit.ts"
@@ -35,8 +36,9 @@ export class NodeThread implements ExitingNode {
   readonly channel: PortChannel
   readonly requests: Requests
   readonly stats: StatsLine
-  readonly started = Deferred.makeUnsafe<HttpAddress | undefined, StartError>()
+  readonly started = Deferred.makeUnsafe<StartedNode, StartError>()
   readonly stopped = Deferred.makeUnsafe<void, StorageFailed>()
+  readonly tokens = new TokenCopy()
   readonly #worker: Worker
   readonly #port: MessagePort
   readonly #parts: Parts
@@ -145,7 +147,9 @@ export class NodeThread implements ExitingNode {
     if (ArrayBuffer.isView(message)) return this.channel.receive(message)
     switch (message._tag) {
       case "Started":
-        return void Deferred.doneUnsafe(this.started, Effect.succeed(message.http))
+        return void Deferred.doneUnsafe(this.started, Effect.succeed(message.node))
+      case "Tokens":
+        return this.tokens.replace(message.tokens)
       case "Stopped":
         return void Deferred.doneUnsafe(this.stopped, toExit(message.failure) as Exit.Exit<void, StorageFailed>)
       case "Closed":

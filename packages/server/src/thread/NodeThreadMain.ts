@@ -1,6 +1,6 @@
 /** The entry point of a node's thread. It runs the node until the service closes it. */
 import { Discovery, DistKv, type LeaseId, type StartError } from "@distkv/core"
-import { findNodeCalls } from "@distkv/core/internal"
+import { accessOf, findNodeCalls } from "@distkv/core/internal"
 import { returnJobs } from "@distkv/jobs/internal"
 import { awaitCommits, Disk, realDisk } from "@distkv/storage-lmdb/internal"
 import { Context, Effect, Exit, Layer, Logger, References, Scope, Tracer } from "effect"
@@ -11,6 +11,7 @@ import { httpListenerKey, httpServerKey, transportKey } from "../assembly/Servic
 import { serveTrusted } from "../frames/serveTrusted.ts"
 import { claimThread } from "../options/OwnThread.ts"
 import type { NodePlan, ServerPlan } from "../plan/ServerPlan.ts"
+import { serveAccess } from "./AccessCalls.ts"
 import { askForKeys, keepKeysFresh, withGiveKeys } from "./BucketKeys.ts"
 import { markActive, markInactive, park, passGate, shutGate } from "./CommitGate.ts"
 import { type PackedFailure, packFailure } from "./Failures.ts"
@@ -36,9 +37,12 @@ const channel = new PortChannel(data.port)
 const reporter = new Reporter(data.port)
 /** The node's services, once it has started. */
 let services = Context.empty()
+let answerAccess: ReturnType<typeof serveAccess> | undefined
 let signalledAt = -Infinity
 
-const serve = ({ name }: Request): Effect.Effect<void> | undefined => {
+const serve = (request: Request): Effect.Effect<unknown> | undefined => {
+  if (request.name === "access") return answerAccess?.(request.call)
+  const { name } = request
   if (name === "drain") return Context.getOrUndefined(services, httpServerKey)?.drain
   if (name === "expectClose") {
     signalledAt = performance.now()
@@ -80,7 +84,14 @@ const runNode = Effect.scoped(Effect.gen(function*() {
   yield* Scope.provide(serveTrusted(kv, channel), serving)
   serveStats(data.stats, Context.get(built, transportKey).stats)
   const http = Context.getOrUndefined(built, httpServerKey)
-  post({ _tag: "Started", http: http && { host: http.host, port: http.port, url: http.url } })
+  const { known, leastTtlMs, maxValueBytes } = accessOf(kv)!
+  const sendTokens = (): void => post({ _tag: "Tokens", tokens: known.all() })
+  known.onChange(sendTokens)
+  sendTokens()
+  answerAccess = serveAccess(kv)
+  const address = http && { host: http.host, port: http.port, url: http.url }
+  const { nodeId } = findNodeCalls(kv)!.summary()
+  post({ _tag: "Started", node: { nodeId, limits: { leastTtlMs, maxValueBytes }, http: address } })
   post({ _tag: "Stopped", failure: findFailure(yield* Effect.exit(kv.stopped)) })
   return yield* Effect.never
 }))

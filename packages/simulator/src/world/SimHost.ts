@@ -5,6 +5,7 @@
  * clocks and the world continue. Events in the meantime are queued, expired timers before messages.
  */
 import { LockHolder } from "@distkv/core"
+import { RunningNodes } from "@distkv/core/internal/simulator"
 import { Clock, Context, Duration, Effect, type Fiber, Logger, Random, Scheduler } from "effect"
 import { SecureRandom, WebCrypto } from "effect/crypto"
 import { CrashTrap } from "./CrashPoint.ts"
@@ -68,6 +69,7 @@ export class SimHost {
     const crypto = seededCrypto(random.fork("crypto"))
     this.context = Context.empty().pipe(
       Context.add(Clock.Clock, this.clock),
+      Context.add(RunningNodes, new Set()),
       Context.add(Scheduler.Scheduler, this.makeScheduler()),
       Context.add(Random.Random, random.fork("effects")),
       Context.add(Logger.CurrentLoggers, new Set([this.makeLogger()])),

@@ -10,14 +10,14 @@ import { finishAllLevels } from "../FinishUpgrade.ts"
 import { leastTtl } from "../LeaseCalls.ts"
 import { accessKey } from "./AccessKey.ts"
 import type { KnownTokens } from "./KnownTokens.ts"
-import { Ownership } from "./Ownership.ts"
+import { type Owner, Ownership } from "./Ownership.ts"
 import { makeTokenCalls, type TokenCalls } from "./TokenCalls.ts"
 
 export interface Access {
   readonly tokens: TokenCalls
-  readonly known: KnownTokens
+  readonly known: Pick<KnownTokens, keyof KnownTokens>
   /** The leases and sessions of the credential with this id. */
-  readonly ownership: (owner: string) => Ownership
+  readonly ownership: (owner: string) => Owner
   /** The name of the token, or the fingerprint of the SSH key, that owns a lease. Null if none does any more. */
   readonly ownerName: (lease: LeaseId) => string | null
   /** The node's limit for the size of a value. */

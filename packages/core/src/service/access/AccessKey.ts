@@ -1,4 +1,4 @@
 /** Where a service has its `Access`. This file imports nothing, so that it can be loaded without a node. */
 
-/** A property, so that a copy like `{ ...kv, get }` keeps it, and a server of that copy still requires tokens. */
+/** A property, so that a copy like `{ ...kv, get }` keeps it. */
 export const accessKey: symbol = Symbol.for("@distkv/core/Access")

@@ -23,6 +23,9 @@ const maxUnknownOutcomes = 1024
 /** The options for the call that follows a check: with the rest of the timeout. */
 type Passed<O, E> = Effect.Effect<O, E | ReadError>
 
+/** The public members, which a node in another thread has too. */
+export type Owner = Pick<Ownership, keyof Ownership>
+
 export class Ownership {
   private readonly node: RaftNode
   private readonly calls: Calls
@@ -39,7 +42,7 @@ export class Ownership {
   }
 
   /** The owner's leases, as far as these rights reach their keys. */
-  leasesWithin(rights: Rights, unchecked: UncheckedLeases): OwnLeases {
+  leasesWithin(rights: Rights, unchecked: UncheckedLeases): Pick<OwnLeases, "leases" | "keepAllAlive"> {
     const { calls, node, owner, renewals } = this
     return new OwnLeases({ node, calls, renewals, owner }, rights, unchecked)
   }
@@ -63,6 +66,15 @@ export class Ownership {
     const place = keyPlaceOf({ ...key, sequence: 1 })
     const { sessionOwners } = this.node.state.machine.tables
     return !(place instanceof InvalidRequest) && sessionOwners.find(place.session) === this.owner
+  }
+
+  /** Checks the session of a write, and then the leases that it names. */
+  checkWrite<O extends WriteOptions>(
+    options: O,
+    leases: ReadonlyArray<number>
+  ): Passed<O, SessionExpired | LeaseNotFound> {
+    const checked = this.checkSession(options)
+    return leases.length === 0 ? checked : Effect.flatMap(checked, (rest) => this.checkLeases(leases, rest))
   }
 
   /** Fails if the write has a session that is not the owner's. */

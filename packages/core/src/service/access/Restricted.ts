@@ -15,7 +15,7 @@ import { flattenNested } from "../../requests/NestedChecks.ts"
 import type { Ops, Txn } from "../../Txn.ts"
 import { serverCalls } from "../backend/Fallback.ts"
 import { findNodeCalls, type NodeCalls, withNodeCalls } from "../backend/NodeCalls.ts"
-import type { Ownership } from "./Ownership.ts"
+import type { Owner } from "./Ownership.ts"
 import {
   type Denial,
   denyAny,
@@ -52,43 +52,45 @@ const findExisting = (
 ]
 
 /** A txn with a grant goes to the node itself, and must not bypass a service that wraps the node's. */
-const chooseTxn = (kv: Service, own: Ownership, { grant }: Txn): Service["txn"] =>
+const chooseTxn = (kv: Service, own: Owner, { grant }: Txn): Service["txn"] =>
   grant === undefined ?
     kv.txn :
     findNodeCalls(kv) !== undefined ?
     own.grantingTxn :
     () => Effect.fail(new InvalidRequest({ message: "this server cannot grant a lease in a txn; use leases.grant" }))
 
-const notingFailure = <A, E extends ServiceError>(own: Ownership, write: Effect.Effect<A, E>): Effect.Effect<A, E> =>
+const notingFailure = <A, E extends ServiceError>(own: Owner, write: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   Effect.tapError(write, (error) => Effect.sync(() => own.noteFailure(error)))
 
 type Writes = Pick<Service, "set" | "setMany" | "delete" | "deleteRange" | "txn" | "openSession" | "outcome">
 
-const restrictWrites = (kv: Service, rights: Rights, own: Ownership): Writes => {
+const restrictWrites = (kv: Service, rights: Rights, own: Owner): Writes => {
   const readOnly = denyRole(rights, "write")
   const write = <O extends WriteOptions, A, E extends ServiceError>(
     denial: Denial,
     options: O,
     call: (options: O) => Effect.Effect<A, E>
   ) => unless(denial, () => notingFailure(own, Effect.flatMap(own.checkSession(options), call)))
+  const writeLeased = <O extends WriteOptions, A, E extends ServiceError>(
+    denial: Denial,
+    options: O,
+    listLeases: () => ReadonlyArray<number>,
+    call: (options: O) => Effect.Effect<A, E>
+  ) => unless(denial, () => notingFailure(own, Effect.flatMap(own.checkWrite(options, listLeases()), call)))
   return {
-    set:
-      ((key: string, value: Uint8Array | string, options: SetOptions & LeaseOption = {}) =>
-        write(denyWrite(rights, key), options, (checked) => {
-          const leases = options.lease === undefined ? [] : [options.lease]
-          return Effect.flatMap(own.checkLeases(leases, checked), (rest) => kv.set(key, value, rest))
-        })) as Service["set"],
+    set: ((key: string, value: Uint8Array | string, options: SetOptions & LeaseOption = {}) =>
+      writeLeased(
+        denyWrite(rights, key),
+        options,
+        () => options.lease === undefined ? [] : [options.lease],
+        (rest) => kv.set(key, value, rest)
+      )) as Service["set"],
     setMany: (entries, options = {}) =>
       write(denyAny(entries, ([key]) => denyWrite(rights, key)), options, (rest) => kv.setMany(entries, rest)),
     delete: (key, options = {}) => write(denyWrite(rights, key), options, (rest) => kv.delete(key, rest)),
     deleteRange: (options) => write(readOnly ?? denyRange(rights, options), options, kv.deleteRange),
     txn: (txn, options = {}) =>
-      write(
-        denyTxn(rights, txn),
-        options,
-        (checked) =>
-          Effect.flatMap(own.checkLeases(findExisting(txn), checked), (rest) => chooseTxn(kv, own, txn)(txn, rest))
-      ),
+      writeLeased(denyTxn(rights, txn), options, () => findExisting(txn), (rest) => chooseTxn(kv, own, txn)(txn, rest)),
     openSession: (options) => unless(readOnly, () => own.openSession(options)),
     outcome: (session, sequence, options) =>
       write(
@@ -100,7 +102,7 @@ const restrictWrites = (kv: Service, rights: Rights, own: Ownership): Writes => 
 }
 
 /** Adds the check of sessions to the writes of a credential's own leases. */
-const restrictLeases = (leases: Leases, own: Ownership): Leases => ({
+const restrictLeases = (leases: Leases, own: Owner): Leases => ({
   ...leases,
   grant: (lease, options = {}) => Effect.flatMap(own.checkSession(options), (rest) => leases.grant(lease, rest)),
   revoke: (id, options = {}) => Effect.flatMap(own.checkSession(options), (rest) => leases.revoke(id, rest))
@@ -111,7 +113,7 @@ const restrictNodeCalls = (
   kv: Service,
   restricted: Service,
   rights: Rights,
-  own: Ownership
+  own: Owner
 ): NodeCalls => {
   const noting = <A>(done: Done<A, WriteError>): Done<A, WriteError> => (exit) => {
     if (Exit.isFailure(exit)) {
@@ -172,7 +174,7 @@ const denyCompact = (rights: Rights): Denial =>
     (rights.prefixes.length === 0 ? null : forbidden(`a compaction affects all keys, but ${rights.name} has prefixes`))
 
 /** Calls that the rights do not allow fail with an `InvalidRequest` that is `denied`. */
-export const restrict = (kv: Service, rights: Rights, own: Ownership, valueBytes: number): Service => {
+export const restrict = (kv: Service, rights: Rights, own: Owner, valueBytes: number): Service => {
   const noAdmin = () => Effect.fail(forbidden("this call needs the role admin"))
   const reads: Pick<Service, "get" | "getMany" | "list"> = {
     get: (key, options) => unless(denyKey(rights, key), () => kv.get(key, options)),

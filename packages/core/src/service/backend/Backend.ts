@@ -2,8 +2,8 @@
  * Everything that a server needs from a `DistKv` service, whatever its protocol.
  *
  * A node's own service answers the most frequent calls without a fiber. Any other service, such as `{ ...kv, get }`,
- * gets every call through its own members, and keeps the tokens of the node that it was copied from. The exception is
- * what only the node can do for a restricted caller: granting and listing its leases, and opening its sessions.
+ * gets every call through its own members. The exception is what only the node can do for a restricted caller: granting
+ * and listing its leases, and opening its sessions. A node in another thread also makes its other calls on leases.
  */
 import { type Effect, Exit } from "effect"
 import type { NodeSummary } from "../../DirectCalls.ts"
@@ -47,18 +47,19 @@ export interface Backend extends Callbacks, ServerCalls {
   readonly withFibers: (run: Run) => Backend
 }
 
-/** `run` forks the calls that need a fiber. */
-export const backendFor = (given: Service, run: Run): Backend => {
+/** `run` forks the calls that need a fiber. `access` is that of the node behind the service. */
+export const backendFor = (given: Service, run: Run, access = accessOf(given)): Backend => {
   const kv = findCurrent(given)
   const own = findNodeCalls(kv)
   const { nextChange, summary } = own ?? pollStatus(kv, run)
   const compactRevision = own?.compactRevision ?? pollCompactRevision(kv, run)
-  const leastTtlMs = accessOf(kv)?.leastTtlMs ?? 0
+  const leastTtlMs = access?.leastTtlMs ?? 0
   return assemble(
     kv,
     run,
     { summary, compactRevision, nextChange, leastTtlMs, durations: own?.durations },
-    serverCalls(kv).keepAlive
+    serverCalls(kv).keepAlive,
+    access
   )
 }
 
@@ -84,11 +85,11 @@ const assemble = (
   kv: Service,
   run: Run,
   view: Pick<Backend, "summary" | "compactRevision" | "nextChange" | "leastTtlMs" | "durations">,
-  keepAlive: Backend["keepAlive"]
+  keepAlive: Backend["keepAlive"],
+  access?: Access
 ): Backend => {
   const own = findNodeCalls(kv)
   const { copy, feed, status, watch } = serverCalls(kv)
-  const access = accessOf(kv)
   const backend: Backend = {
     ...(own === undefined ? callInFibers(kv, run) : callDirectly(own, callInFibers(kv, run), run)),
     kv,
@@ -105,7 +106,7 @@ const assemble = (
       if (access === undefined) return undefined
       // A wrapper calls the node's own service, so its callers have no shares.
       const shared = own?.withShare?.() ?? kv
-      const ownership = (accessOf(shared) ?? access).ownership(owner)
+      const ownership = (shared === kv ? access : accessOf(shared)!).ownership(owner)
       const renew = shared === kv ? keepAlive : serverCalls(shared).keepAlive
       const { keepAllAlive } = ownership.leasesWithin(rights, { leases: shared.leases, keepAlive: renew })
       return assemble(restrict(shared, rights, ownership, access.maxValueBytes), run, view, keepAllAlive)

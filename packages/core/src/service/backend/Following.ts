@@ -46,6 +46,5 @@ export const follow = (current: () => Service, stopped: Service["stopped"], repl
   const service = withCapturedArguments(withRecipes(withWaits({ ...calls, stopped }, replacement)))
   followed.set(service, { current, replacement })
   addExpectClose(service, Effect.suspend(() => expectCloseOf(current())))
-  // Without it, a server of a copy such as `{ ...kv, set }` would know no tokens, and so admit anybody on loopback.
   return Object.defineProperty(service, accessKey, { enumerable: true, get: () => Reflect.get(current(), accessKey) })
 }

@@ -5,6 +5,7 @@
 import { Predicate } from "effect"
 import { AsyncLocalStorage } from "node:async_hooks"
 import type { StandardSchema } from "../../src/index.ts"
+import { Timeline } from "./Timeline.ts"
 
 type Call = (...args: ReadonlyArray<unknown>) => unknown
 
@@ -50,6 +51,7 @@ const overwrite = (value: unknown): void => {
 export class Caller {
   /** The callbacks that ran in the context of another call. */
   readonly strays: Array<string> = []
+  readonly timeline: Timeline = new Timeline()
   private readonly offered = new Set<string>()
   private readonly made = new Set<string>()
   private readonly storage = new AsyncLocalStorage<Context>()
@@ -80,12 +82,26 @@ export class Caller {
       this.made.add(name)
       const context = { name, parent }
       const given = args.map((argument) => this.give(argument, context))
-      const result = this.storage.run(context, call, ...given)
+      const endCall = this.timeline.beginCall(name, args)
+      const result = this.run(context, () => call(...given), endCall)
       this.spoil(given.filter((argument) => !Predicate.hasProperty(argument, "~standard")))
       if (!(result instanceof Promise)) return this.read(result, context)
       return result.then((value) => this.read(value, context), (error: Error) => {
         throw Object.assign(error, this.read(Object.fromEntries(Object.entries(error)), context))
       })
+    }
+  }
+
+  /** The timeline sees an outcome before it is overwritten. */
+  private run(context: Context, call: () => unknown, endCall: (outcome: unknown) => void): unknown {
+    try {
+      const result = this.storage.run(context, call)
+      if (result instanceof Promise) result.then(endCall, endCall)
+      else endCall(result)
+      return result
+    } catch (error) {
+      endCall(error)
+      throw error
     }
   }
 

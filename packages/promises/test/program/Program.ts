@@ -52,6 +52,7 @@ export async function* play(seed: number, store: DistKv, caller: Caller): AsyncG
   const steps = [...random.shuffle([...once, ...repeated, ...repeated]), ["close", closeStore] as const]
   for (const [index, [name, run]] of steps.entries()) {
     const step = `seed ${seed}, step ${index} (${name})`
+    caller.timeline.beginStep(step)
     const { revision: start } = await store.set("step", name, { timeout: "60s" })
     starts.push(start)
     const lines: Array<string> = []

@@ -80,9 +80,10 @@ export const makeServer = (
   options: HttpServerOptions,
   findNode: Effect.Effect<FollowedNode, never, Scope.Scope>
 ): Effect.Effect<HttpServer["Service"], InvalidRequest, DistKv | HttpListener | Scope.Scope> =>
-  Effect.withFiber((fiber) =>
-    Effect.withTracerEnabled(Effect.flatMap(findNode, (node) => start(options, Spans.of(fiber), node)), false)
-  )
+  Effect.withFiber((fiber) => {
+    const spans = Spans.of(fiber)
+    return Effect.withTracerEnabled(Effect.flatMap(findNode, (node) => start(options, spans, node)), false)
+  })
 
 /** Callers, streams and backends belong to one node. So for another node, all but the listener begins anew. */
 const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spans | null, node: FollowedNode) {

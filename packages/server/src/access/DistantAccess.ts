@@ -2,7 +2,7 @@
  * The `Access` of a node whose state a server cannot read, because it is in another thread or not known yet. Its tokens
  * never count as current, so the gate asks the node before it admits any call.
  */
-import { InvalidRequest, NoLeader, type Rights, type ServiceError } from "@distkv/core"
+import { InvalidRequest, NoLeader, type Rights, type ServiceError, Shutdown } from "@distkv/core"
 import type { Access, Owner } from "@distkv/core/internal"
 import { Effect } from "effect"
 
@@ -122,9 +122,11 @@ export const makeDistantAccess = (ask: AskNode, copy: TokenCopy, limits: NodeLim
 }
 
 const notKnown = new NoLeader({
-  message: "this server cannot check tokens, because its node does not answer, has closed or is being replaced"
+  message: "this server cannot check tokens, because its node does not answer or is being replaced"
 })
 
 /** For a server that does not know its node. Clients try again after its error, which they would not after a 401. */
-export const makeUnknownAccess = (): Access =>
-  makeDistantAccess(() => Effect.fail(notKnown), new TokenCopy(), { maxValueBytes: Infinity, leastTtlMs: 0 })
+export const makeUnknownAccess = (hasStopped: () => boolean): Access => {
+  const refuse: AskNode = () => Effect.fail(hasStopped() ? new Shutdown() : notKnown)
+  return makeDistantAccess(refuse, new TokenCopy(), { maxValueBytes: Infinity, leastTtlMs: 0 })
+}

@@ -32,17 +32,19 @@ export const followNode = Effect.fnUntraced(function*(
     node === null && given === undefined
       ? Effect.as(Effect.logWarning(noNode), undefined)
       : Effect.succeed(node?.access ?? given)
+  const stopping = yield* Effect.forkScoped(Effect.ignore(kv.stopped), { startImmediately: true })
+  const unknown = makeUnknownAccess(() => stopping.pollUnsafe() !== undefined)
   const search = yield* Effect.forkScoped(findNode(kv), { startImmediately: true })
   const early = yield* Effect.timeoutOption(Fiber.join(search), firstWaitMs)
   if (Option.isNone(early)) yield* Effect.logWarning(noStatus)
   return {
-    first: Option.isSome(early) ? yield* accessFor(early.value) : makeUnknownAccess(),
+    first: Option.isSome(early) ? yield* accessFor(early.value) : unknown,
     follow: Effect.fnUntraced(function*(change) {
       let node = yield* Fiber.join(search)
       if (Option.isNone(early)) yield* change(yield* accessFor(node))
       while (node !== null) {
         yield* node.closing.await
-        yield* change(makeUnknownAccess())
+        yield* change(unknown)
         node = yield* findNextNode(kv)
         yield* change(node.access)
       }

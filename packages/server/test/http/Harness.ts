@@ -1,7 +1,7 @@
 /** Starts a server with a fake store for one test. */
 import { type DistKv, DistKvLayer } from "@distkv/core"
 import { assert } from "@effect/vitest"
-import { Effect, Layer, Schedule, Schema, type Scope } from "effect"
+import { Effect, Layer, References, Schedule, Schema, type Scope } from "effect"
 import { DistKvClient } from "../../src/client.ts"
 import type { HttpListenerOptions } from "../../src/http/listener/HttpListener.ts"
 import { HttpServer, type HttpServerOptions } from "../../src/HttpServer.ts"
@@ -35,7 +35,11 @@ export const serving = <A, E>(
       server,
       ask: (line, headers, content) => exchange(server.port, line, headers, content)
     }))).pipe(
-      Effect.provide(HttpServer.layerBound({ port: 0, ...options }).pipe(Layer.provide(fakeLayer(store, replaced))))
+      // A server warns that this store has no node.
+      Effect.provide(Layer.provide(HttpServer.layerBound({ port: 0, ...options }), [
+        fakeLayer(store, replaced),
+        Layer.succeed(References.MinimumLogLevel, "Error")
+      ]))
     )
 }
 

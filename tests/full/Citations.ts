@@ -1,9 +1,9 @@
 /** Finds the tests that the page of guarantees cites. */
 import type { Variant } from "./Variants.ts"
 
-/** The files and commands in the last column of the page's tables. */
+/** The files and commands in the page's tables, beside the promises. */
 const listCitations = (page: string): ReadonlyArray<string> =>
-  Array.from(page.matchAll(/^\|.*\|(.*)\|$/gm), ([, cell = ""]) => cell)
+  Array.from(page.matchAll(/^\|[^|]*\|(.*)\|$/gm), ([, cell = ""]) => cell)
     .flatMap((cell) => cell.match(/(?<=`)(npm [^`]+|[^`\s]+\.ts)(?=`)/g) ?? [])
 
 /** Throws if a citation is in neither the gate nor the queue. The gate has every file but the long tests. */

@@ -36,6 +36,7 @@ const makeMistakes = Effect.fnUntraced(function*(kv: DistKv["Service"]) {
     yield* numbers.update("c", (n) => n + 1, { initial: 0 })
     yield* Counter.increment("w/d")
     yield* madeBefore
+    yield* mails.resume
     yield* mails.add("hello")
     yield* Transaction.run((inner) => inner.set("w/f", "1"))
     yield* numbers.get("g")
@@ -48,6 +49,7 @@ const makeMistakes = Effect.fnUntraced(function*(kv: DistKv["Service"]) {
 const expected = [
   ...Array.from("abcd", (name) => `writes "w/${name}".*Use tx.*EffectSlips`),
   'writes "w/e"',
+  'changes the queue "mails"',
   '"mails".*tx.add.*EffectSlips',
   'another transaction, for "w/f".*EffectSlips',
   ...Array.from("gh", (name) => `reads "w/${name}".*lose an update.*EffectSlips`)

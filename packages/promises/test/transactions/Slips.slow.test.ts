@@ -40,12 +40,18 @@ forEachKind((store) => {
         await numbers.update("g", (n) => n + 1, { initial: 0 })
         await kv.delete("w/h")
         await kv.deleteRange({ prefix: "w/i" })
+        await mails.cancel("absent")
         await mails.add("hello")
         await kv.transaction((inner) => inner.set("w/j", "1"))
       })
     }
     const writes = Array.from("abcdefghi", (name) => new RegExp(`writes "w/${name}.*repeats.*Use tx`))
-    expectWarnings(...writes, /"mails".*tx\.add/, /another transaction, for "w\/j".*Pass tx/)
+    expectWarnings(
+      ...writes,
+      /changes the queue "mails"/,
+      /"mails".*tx\.add/,
+      /another transaction, for "w\/j".*Pass tx/
+    )
     assert.deepStrictEqual([(await numbers.list()).entries.length, (await mails.counts()).waiting], [9, 2])
   })
 

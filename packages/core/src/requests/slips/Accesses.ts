@@ -70,7 +70,13 @@ export const describeQueue = (name: string): CallTable => {
     what: `adds a job to the queue ${JSON.stringify(name)} without tx`,
     remedy: "Pass the result of the queue's ops(data) to tx.add"
   })
-  return { reads: {}, writes: { add, addMany: add } }
+  const change = (): Access => ({
+    _tag: "Write",
+    what: `changes the queue ${JSON.stringify(name)} without tx`,
+    remedy: "Make that call after the transaction"
+  })
+  const changes = ["cancel", "clear", "drop", "pause", "resume", "retry", "runNow"].map((call) => [call, change])
+  return { reads: {}, writes: { add, addMany: add, ...Object.fromEntries(changes) } }
 }
 
 /** None of those calls has more than three arguments. */

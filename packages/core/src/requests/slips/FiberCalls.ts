@@ -50,6 +50,8 @@ export const noteWhenRun = <A, E, R>(
 export const withSlipChecks = <Calls extends object>(kv: object, calls: Calls, table: CallTable): Calls => {
   const store = identifyStore(kv)
   return wrapCalls(calls, table, (call, describe, kind) => {
+    // A call without arguments, such as a queue's `pause`, is an Effect itself.
+    if (Effect.isEffect(call)) return noteWhenRun(store, describe, undefined, undefined, call) as unknown as AnyCall
     const checked: AnyCall = (first, second, third) => {
       const made = call(first, second, third)
       const site = captureWithinRun(checked)

@@ -69,19 +69,22 @@ it("1,000 waiters without wait all get the lock, in the order of their tokens", 
   assert.deepStrictEqual(tokens, tokens.toSorted((a, b) => a - b))
 })
 
-it.each([10_000, 60_000])("1,000 locks in ten turns are all taken, in 8 s of CPU time and with a timeout of %d", (ms) => {
-  const { cluster, nodes } = new Load(1, 1)
-  const node = nodes[0]!
-  const work = Effect.sync(() => cluster.node(node).host!.work(8))
-  const ends: Array<string> = []
-  const hold = (name: string) =>
-    DistKv.use((kv) => kv.withLock(name, { timeout: ms })(() => work)).pipe(
-      Effect.match({ onSuccess: () => ends.push("taken"), onFailure: ({ message }) => ends.push(message) })
-    )
-  for (let turn = 0; turn < 10; turn++) {
-    cluster.fork(node, burst(100, (i) => hold(`${turn}/${i}`)))
-    cluster.run(100)
+it.each([10_000, 60_000])(
+  "1,000 locks in ten turns are all taken, in 8 s of CPU time and with a timeout of %d",
+  (ms) => {
+    const { cluster, nodes } = new Load(1, 1)
+    const node = nodes[0]!
+    const work = Effect.sync(() => cluster.node(node).host!.work(8))
+    const ends: Array<string> = []
+    const hold = (name: string) =>
+      DistKv.use((kv) => kv.withLock(name, { timeout: ms })(() => work)).pipe(
+        Effect.match({ onSuccess: () => ends.push("taken"), onFailure: ({ message }) => ends.push(message) })
+      )
+    for (let turn = 0; turn < 10; turn++) {
+      cluster.fork(node, burst(100, (i) => hold(`${turn}/${i}`)))
+      cluster.run(100)
+    }
+    cluster.run(15_000)
+    assert.deepStrictEqual([new Set(ends), ends.length], [new Set(["taken"]), 1000])
   }
-  cluster.run(15_000)
-  assert.deepStrictEqual([new Set(ends), ends.length], [new Set(["taken"]), 1000])
-})
+)

@@ -185,8 +185,8 @@ export class Comparison {
       })
       // What the cluster has committed while this node was down is no younger than its own log.
       const firstCommit = Effect.map(
-        state.conditions.until(() => state.leadership !== null || state.backlog.committed > 0),
-        () => state.leadership === null ? state.backlog.committed : 0
+        state.conditions.until(() => state.leadership !== null || state.commitLag.committed > 0),
+        () => state.leadership === null ? state.commitLag.committed : 0
       )
       const [index] = yield* Effect.all([firstCommit, Effect.raceFirst(patience, this.refused.await)], {
         concurrency: 2

@@ -3,7 +3,7 @@ import * as fs from "node:fs"
 import * as os from "node:os"
 import * as path from "node:path"
 import { afterAll, beforeAll, describe } from "vitest"
-import { connect, type DistKv, open, type OpenOptions, type StartOptions } from "../src/index.ts"
+import { connect, type DistKv, type NodeOptions, open, type StartOptions } from "../src/index.ts"
 import { User } from "./sharing/User.ts"
 
 const kindsOnDisk = ["disk", "thread", "frames", "HTTP", "shared", "attached"]
@@ -15,7 +15,7 @@ const kindsOnDisk = ["disk", "thread", "frames", "HTTP", "shared", "attached"]
 export const forEachKind = (
   declare: (store: () => DistKv) => void,
   logs: Pick<StartOptions, "log" | "logLevel"> = { logLevel: "none" },
-  nodeOptions?: Pick<OpenOptions, "settings">
+  nodeOptions?: Pick<NodeOptions, "settings">
 ): void =>
   describe.each(nodeOptions ? kindsOnDisk : ["memory", ...kindsOnDisk])("%s", (kind) => {
     const stores: Array<DistKv> = []

@@ -27,7 +27,7 @@ const scrapeNode = async (): Promise<string> => {
       backup: fill(),
       redis: fill({ findings: [], counters: fill() })
     }),
-    fill({ peers, store: fill() }),
+    fill({ peers, store: fill(), overloadedBy: { load: 1 } }),
     fill({ outcomes: [["get", [["ok", 1]]]], durations: [["get", fill({ buckets: [] })]] }),
     fill({ loopDelaySeconds: [["0.5", 1]], tls: fill(), tokens: [fill()] }),
     { read: fill({ buckets: [] }), write: fill({ buckets: [] }) }

@@ -1,6 +1,6 @@
 /**
- * Careless callers. They share a few keys, do not await their writes, abort calls, take locks, and retry exactly when an
- * error says `applied: "no"`.
+ * Careless callers. They share a few keys, do not await their writes, abort calls, take locks, and retry exactly
+ * when an error says `applied: "no"`.
  */
 import { type DistKv, Guard, Op, type ServiceError } from "@distkv/core"
 import type { EntryOutput } from "@distkv/simulator/internal"

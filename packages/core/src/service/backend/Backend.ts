@@ -5,8 +5,7 @@
  * gets every call through its own members. The exception is what only the node can do for a restricted caller: granting
  * and listing its leases, and opening its sessions. A node in another thread also makes its other calls on leases.
  */
-import { type Effect, Exit } from "effect"
-import { constVoid } from "effect/Function"
+import { type Effect, Exit, Function } from "effect"
 import type { NodeSummary } from "../../DirectCalls.ts"
 import type { DeleteOptions, DistKv, SetOptions } from "../../DistKv.ts"
 import type { OverloadReason } from "../../domain/overload/Reason.ts"
@@ -64,7 +63,7 @@ export const backendFor = (given: Service, run: Run, access = accessOf(given)): 
     {
       summary,
       compactRevision,
-      countRefusal: own?.countRefusal ?? constVoid,
+      countRefusal: own?.countRefusal ?? Function.constVoid,
       nextChange,
       leastTtlMs,
       durations: own?.durations

@@ -21,8 +21,7 @@ const remedies: Readonly<Record<string, string>> = {
   NoLeader: "Retry after a pause. If it lasts, see [Troubleshooting](../operations/troubleshooting.md).",
   NotFound: "Check the path or the member's id.",
   OutcomeUnknown: "Do not retry blindly: see [Errors and retries](../guides/errors-and-retries.md).",
-  Overloaded:
-    "If it repeats, send less, or [add what is short](../operations/troubleshooting.md#calls-get-overloaded).",
+  Overloaded: "If it repeats, send less, or [add what is short](limits.md#reasons-for-overloaded).",
   SessionExpired: "Read the data to see what happened, and open a new session.",
   Shutdown: "Make no calls after `close()`. With a client, check the endpoints.",
   StorageFailed: "See [Troubleshooting](../operations/troubleshooting.md#a-node-stops-or-does-not-start).",

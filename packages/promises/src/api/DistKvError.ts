@@ -1,7 +1,7 @@
 /** The error of all calls. */
 import type { Entry } from "./Keys.ts"
 
-/** What was short when a call got `Overloaded`. The reference of errors has the remedy for each. */
+/** What was short when a call got `Overloaded`. The reference of limits has the remedy for each. */
 export type OverloadReason = "load" | "cpu" | "disk" | "memory" | "follower" | "takeover" | "limit" | "quota"
 
 /** The codes of errors, each with its own fields. */

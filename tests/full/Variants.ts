@@ -159,7 +159,7 @@ const services = Array.from(Map.groupBy(serviceScenarios.keys(), nameService), (
     ...name === "effect-bucket" ? ["minio"] : [],
     ...name === "redis-copy" ? ["redis-server"] : []
   ],
-  minutes: 5
+  minutes: 5 * scenarios.length
 }))
 
 const simulations = Object.entries({ failovers: 200, replicas: 100, deployments: 100, bucket: 300, clients: 100 })

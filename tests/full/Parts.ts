@@ -23,6 +23,8 @@ const rotations: ReadonlyArray<readonly [part: string, variants: RegExp, rounds?
   ["soak", /^(soak-.*|overload)$/],
   ["comparisons", /^seeds-(promises-allkinds|redis-redis|redis-nodes)$/],
   ["extended-server", /^extended-server-/, 3],
+  ["extended-packages", /^extended-(distkv|storage-lmdb|core|simulator)$/, 2],
+  ["installations", /^(toolchains|own-layers|runtimes)$/],
   ["chaos-disks", /^chaos-disks-/],
   ["chaos-size", /^chaos-(size-.*|expiry)$/],
   ["chaos-platforms", /^chaos-platforms-/],

@@ -51,8 +51,9 @@ const overwrite = (value: unknown): void => {
 export class Caller {
   /** The callbacks that ran in the context of another call. */
   readonly strays: Array<string> = []
+  /** The names of all calls that it has found. */
+  readonly offered: Set<string> = new Set()
   readonly timeline: Timeline = new Timeline()
-  private readonly offered = new Set<string>()
   private readonly made = new Set<string>()
   private readonly storage = new AsyncLocalStorage<Context>()
   private readonly shared: Array<unknown> = []

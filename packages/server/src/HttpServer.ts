@@ -123,6 +123,7 @@ const serve = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spa
     gate,
     view: new NodeView(backend.summary),
     status: kv.status,
+    countRefusal: backend.countRefusal,
     // A page can reach a tunnel at 0.0.0.0, and browsers send no `Sec-Fetch-Site` to that address.
     browserGuard: new BrowserGuard(isWildcard(listener.host) ? "localhost" : listener.host),
     connections: listener.connections,

@@ -181,7 +181,7 @@ export class Exchange implements Letter {
   }
 
   fail(error: ServiceError, status?: number, more: HeaderLines = ""): void {
-    countQuotaRefusal(this.serving.backend, error)
+    countQuotaRefusal(this.shared, error)
     const headers = more + describeOverride(this.request) + this.shared.view.failureHeaders(error)
     const all = error._tag === "KeyNotFound" ? headers + this.#ofAbsent(error) : headers
     this.send(problemAnswer(problemOf(error, status), all, this.request), codeOf(error))

@@ -23,6 +23,7 @@ export interface Shared {
   readonly view: NodeView
   /** The node's own status, for health checks. */
   readonly status: DistKv["Service"]["status"]
+  readonly countRefusal: Backend["countRefusal"]
   readonly browserGuard: BrowserGuard
   readonly connections: Connections
   readonly metrics: RequestMetrics

@@ -1,7 +1,7 @@
 /** Fails each call of the store that one call of a user makes, in turn, and compares its `applied` with the store. */
+import assert from "node:assert"
 import { setTimeout as sleep } from "node:timers/promises"
 import { inspect } from "node:util"
-import { assert } from "vitest"
 
 /** `refuse`: the store's call fails without effect. `lose`: it is executed, and its answer is lost. */
 export type CommitFault = "refuse" | "lose" | null
@@ -101,8 +101,8 @@ export const failEachCommit = async (
   const plain = await play(prepare, { at: Infinity, faults: [], refusals: 0 })
   const expected = await plain.readChanges()
   await plain.close()
-  assert.isNull(plain.error)
-  assert.include(plain.kinds, "write")
+  assert.strictEqual(plain.error, null)
+  assert.ok(plain.kinds.includes("write"), "the call has made no write")
   const problems: Array<string> = []
   const verdicts: Array<Promise<unknown>> = []
   for (const plan of listPlans(plain.kinds, persists ? 2 : Infinity)) {

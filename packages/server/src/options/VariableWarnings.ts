@@ -15,7 +15,7 @@ const otherVariables: ReadonlySet<string> = new Set(
     // distkv sets these for its child processes.
     "lockKey lockToken registered registeredNode verifyInside",
     // distkv's tests read these.
-    "sources tests testReport seeds firstSeed show chromium hostileFrames porcupineKv"
+    "sources tests testReport seeds firstSeed show chromium hostileFrames porcupineKv release"
   ].flatMap((names) => names.split(" ").map((name) => environmentName(name)))
 )
 

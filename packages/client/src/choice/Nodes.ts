@@ -57,6 +57,8 @@ export class Nodes<L extends Probed> {
   #spareDueAt = -Infinity
   #sparePauseMs = leastPatienceMs
   #spareTurn = 0
+  /** A name may list only the replicas that are ready. Those that it has dropped during an outage still count. */
+  #countBeforeOutage = 0
   #isClosed = false
 
   constructor(endpoints: ReadonlyArray<Resolve<L>>, timers: Timers, events: NodeEvents) {
@@ -82,8 +84,9 @@ export class Nodes<L extends Probed> {
 
   /** True if more than half of the endpoints' addresses have last named this cluster. */
   areMostlyOf(clusterId: string): boolean {
-    const counted = this.#sources.flatMap(({ nodes }) => listOnce(nodes))
-    return !this.isIncomplete && 2 * counted.filter((node) => node.clusterId === clusterId).length > counted.length
+    const counted = this.#listCounted()
+    const total = Math.max(counted.length, this.#countBeforeOutage)
+    return !this.isIncomplete && 2 * counted.filter((node) => node.clusterId === clusterId).length > total
   }
 
   /** Looks up all endpoints for the first time. */
@@ -202,6 +205,8 @@ export class Nodes<L extends Probed> {
 
   /** A node that still serves is kept even if its address is gone: a name may list only the replicas that are ready. */
   #update(source: Source<L>, addresses: ReadonlyArray<Address<L>>): void {
+    const isServed = this.all.some((node) => node.role !== null && node.canServe(true, this.#timers.now()))
+    this.#countBeforeOutage = Math.max(isServed ? 0 : this.#countBeforeOutage, this.#listCounted().length)
     for (const node of source.nodes) node.isUnlisted = !addresses.some(({ id }) => id === node.address.id)
     for (const address of addresses) {
       if (source.nodes.some((node) => node.address.id === address.id)) continue
@@ -209,6 +214,10 @@ export class Nodes<L extends Probed> {
     }
     this.#list()
     this.#events.changed()
+  }
+
+  #listCounted(): ReadonlyArray<KnownNode<L>> {
+    return this.#sources.flatMap(({ nodes }) => listOnce(nodes))
   }
 
   #list(): void {

@@ -127,6 +127,22 @@ it("begins that minute anew once its cluster has served", () => {
   assert.strictEqual(countCallsAt(scene, a, 40_000), 0)
 })
 
+// fails-with: client-forgets-unready-replicas
+it("stays if a name lists only ready replicas, and so only a stray one during a restart", () => {
+  const scene = new Scene({ a: "leader", b: "follower", stray: "leader" }, true)
+  scene.start("read")
+  const [a, b, stray] = [scene.link("a"), scene.link("b"), scene.link("stray")]
+  report(a, "leader")
+  a.attempts.pop()!.succeed(null)
+  report(stray, "leader", "c2")
+  for (const link of [a, b]) {
+    stop(scene, link)
+    link.refusal = closed
+  }
+  scene.addresses = ["stray"]
+  assert.strictEqual(countCallsAt(scene, stray, 20_000), 0)
+})
+
 // fails-with: client-counts-both-ip-versions
 it("follows a restore at once behind a name whose IPv6 address never answers", () => {
   const scene = new Scene({ "127.0.0.1": "leader", "::1": null }, true)

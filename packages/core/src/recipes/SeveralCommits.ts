@@ -4,6 +4,7 @@ import type { DistKv } from "../DistKv.ts"
 import type { Applied } from "../DistKvError.ts"
 import { type CommitOutcome, withCombinedOutcome } from "../domain/calls/CommitOutcomes.ts"
 import type { Txn, TxnResult } from "../Txn.ts"
+import { replaceCalls } from "./Store.ts"
 
 /** Marks a write as one of the call's commits. `isStored` tells from its result whether it has changed anything. */
 export type NoteCommit = <A, E extends { readonly applied: Applied }>(
@@ -36,11 +37,10 @@ export const withSeveralCommits = <A, E, R>(
   call: (kv: DistKv["Service"]) => Effect.Effect<A, E, R>
 ): Effect.Effect<A, E, R> =>
   notingCommits((note) =>
-    call({
-      ...kv,
+    call(replaceCalls(kv, {
       txn: (txn, options) => note(kv.txn(txn, options), (result) => hasChangedKeys(txn, result as TxnResult)),
       deleteRange: (options) => note(kv.deleteRange(options), ({ deleted }) => deleted > 0)
-    })
+    }))
   )
 
 /** Like `Effect.forEach`, but after a failure the writes that have begun finish, so that their outcomes are known. */

@@ -3,7 +3,7 @@ import { Duration, Effect } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import type { Overloaded } from "../DistKvError.ts"
 import { retry } from "./Retry.ts"
-import { choosePause, now } from "./Store.ts"
+import { choosePause, now, replaceCalls } from "./Store.ts"
 
 /** The time for which one step is repeated, unless the caller has chosen another. */
 const stepRetryMs = 60_000
@@ -38,10 +38,10 @@ export const retryStep = <A, E extends { readonly _tag: string }>(
     }))
 
 /** Applies `retryStep` to each call by itself, for steps that consist of several calls and count what they did. */
-export const withStepRetries = (kv: DistKv["Service"], stepRetry?: StepRetry): DistKv["Service"] => ({
-  ...kv,
-  list: (options) => retryStep(kv.list(options), stepRetry),
-  getMany: (keys, options) => retryStep(kv.getMany(keys, options), stepRetry),
-  txn: (txn, options) => retryStep(kv.txn(txn, options), stepRetry),
-  deleteRange: (options) => retryStep(kv.deleteRange(options), stepRetry)
-})
+export const withStepRetries = (kv: DistKv["Service"], stepRetry?: StepRetry): DistKv["Service"] =>
+  replaceCalls(kv, {
+    list: (options) => retryStep(kv.list(options), stepRetry),
+    getMany: (keys, options) => retryStep(kv.getMany(keys, options), stepRetry),
+    txn: (txn, options) => retryStep(kv.txn(txn, options), stepRetry),
+    deleteRange: (options) => retryStep(kv.deleteRange(options), stepRetry)
+  })

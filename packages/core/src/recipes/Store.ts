@@ -8,6 +8,10 @@ import { isTransient, retry, sleepUnlessStopped } from "./Retry.ts"
 
 export type Store = Pick<DistKv["Service"], "list" | "entries" | "txn" | "watch" | "leases" | "stopped">
 
+/** A copy of a service with other calls. A user's wrapper may have the rest on its prototype, which a spread loses. */
+export const replaceCalls = (kv: DistKv["Service"], calls: Partial<DistKv["Service"]>): DistKv["Service"] =>
+  Object.setPrototypeOf({ ...kv, ...calls }, kv)
+
 /** Milliseconds on the monotonic clock. */
 export const now: Effect.Effect<number> = Clock.clockWith((clock) => Effect.succeed(monotonicMs(clock)))
 

@@ -19,8 +19,7 @@ export const capturing = <F extends (first: never, second: never, third: never) 
 const inner = new WeakMap<Service, Service>()
 
 export const withCapturedArguments = (kv: Service): Service => {
-  const calls = wrap(kv)
-  const captured = { ...calls, stopped: makeIdentifiable(calls.stopped, calls.members) }
+  const captured = makeIdentifiable(wrap(kv))
   const service = withSlipChecks(captured, captured, storeCalls)
   inner.set(service, kv)
   return service

@@ -7,25 +7,27 @@
 import { Context, Effect } from "effect"
 import type { DistKv } from "../DistKv.ts"
 
-type Stopped = DistKv["Service"]["stopped"]
+type Service = DistKv["Service"]
 
 /** The stores of wrappers that were asked, and of each store's own `stopped`, which most wrappers keep. */
 const stores = new WeakMap<object, object>()
 
-/** In a fiber with this reference, a store's `stopped` reports the store, and never ends. */
+/** In a fiber with this reference, a store's `status` reports the store, and never ends. */
 const Inquiry: Context.Reference<((store: object) => void) | null> = Context.Reference("distkv/StoreInquiry", {
   defaultValue: (): ((store: object) => void) | null => null
 })
 
-/** Makes the `stopped` of a store. Its `members` stands for it, as in copies of this package that do not know it. */
-export const makeIdentifiable = (stopped: Stopped, members: object): Stopped => {
-  const own = Effect.withFiber((fiber): Stopped => {
+/** Makes a store known. Its `members` stands for it, as in copies of this package that do not know it. */
+export const makeIdentifiable = (kv: Service): Service => {
+  // Several stores may be given the same Effect, such as `Effect.never`.
+  const stopped = Effect.suspend(() => kv.stopped)
+  const status = Effect.withFiber((fiber): Service["status"] => {
     const report = fiber.getRef(Inquiry)
-    report?.(members)
-    return report === null ? stopped : Effect.never
+    report?.(kv.members)
+    return report === null ? kv.status : Effect.never
   })
-  stores.set(own, members)
-  return own
+  stores.set(stopped, kv.members)
+  return { ...kv, status, stopped }
 }
 
 /** A wrapper that has replaced both `stopped` and `members` is known only after `learnStore`. */
@@ -34,14 +36,18 @@ export const identifyStore = (kv: object): object => {
   return stores.get(kv) ?? stores.get(stopped) ?? members
 }
 
-/** Asks a wrapper for its store, by running its `stopped` for a moment. That makes no call of the store. */
-export const learnStore = (kv: DistKv["Service"]): Effect.Effect<void> => {
+/**
+ * Asks a wrapper for its store, by running its `status` for a moment. That makes no call of the store. Its `stopped`
+ * would not do, since a wrapper may clean up when that ends.
+ */
+export const learnStore = (kv: Service): Effect.Effect<void> => {
   if (stores.has(kv) || stores.has(kv.stopped)) return Effect.void
   stores.set(kv, identifyStore(kv))
   // A test's double may lack it.
-  if (!Effect.isEffect(kv.stopped)) return Effect.void
-  return Effect.provideService(kv.stopped, Inquiry, (store) => void stores.set(kv, store)).pipe(
+  if (!Effect.isEffect(kv.status)) return Effect.void
+  return Effect.provideService(kv.status, Inquiry, (store) => void stores.set(kv, store)).pipe(
     Effect.withTracerEnabled(false),
+    Effect.exit,
     Effect.forkDetach({ startImmediately: true }),
     Effect.map((fiber) => fiber.interruptUnsafe())
   )

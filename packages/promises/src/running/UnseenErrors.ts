@@ -2,6 +2,27 @@
  * Finds out whether the function of a transaction has caught the errors of its writes. One that ends as an unhandled
  * rejection was thrown in a callback that nobody awaits, so the commit would lack that write.
  */
+
+type Listener = (reason: Error) => void
+
+/** All runs share one listener of the process, which would warn of more than ten. */
+const listeners = new Set<Listener>()
+const tellAll: Listener = (reason) => listeners.forEach((listener) => listener(reason))
+let event = ""
+
+/** Returns the function that removes the listener. */
+const listen = (listener: Listener): () => void => {
+  if (listeners.size === 0) {
+    // A first listener for rejections would keep the process from ending at one, and the monitor does not.
+    event = process.listenerCount("unhandledRejection") > 0 ? "unhandledRejection" : "uncaughtExceptionMonitor"
+    process.on(event, tellAll)
+  }
+  listeners.add(listener)
+  return () => {
+    if (listeners.delete(listener) && listeners.size === 0) process.off(event, tellAll)
+  }
+}
+
 export class UnseenErrors {
   private readonly thrown: Array<unknown> = []
   private unseen: Error | null = null
@@ -12,16 +33,9 @@ export class UnseenErrors {
   add(error: unknown): void {
     if (this.isOver) return
     this.thrown.push(error)
-    if (this.stop !== null) return
-    // A first listener for rejections would keep the process from ending at one, and the monitor does not.
-    const event: string = process.listenerCount("unhandledRejection") > 0
-      ? "unhandledRejection"
-      : "uncaughtExceptionMonitor"
-    const listener = (reason: Error): void => {
+    this.stop ??= listen((reason) => {
       if (this.thrown.includes(reason)) this.unseen ??= reason
-    }
-    process.on(event, listener)
-    this.stop = () => void process.off(event, listener)
+    })
   }
 
   get isEmpty(): boolean {

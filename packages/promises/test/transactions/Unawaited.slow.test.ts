@@ -67,6 +67,20 @@ describe("with Promises", () => {
     assert.strictEqual(process.listenerCount("unhandledRejection"), listeners)
   })
 
+  it("many such functions at once add one listener to the process, which would warn of more than ten", async () => {
+    const kv = await openForTest()
+    const count = () => process.listenerCount("unhandledRejection") + process.listenerCount("uncaughtExceptionMonitor")
+    const [before, all] = [count(), Promise.withResolvers<number>()]
+    let waiting = 0
+    await Promise.all(Array.from({ length: 20 }, () =>
+      kv.transaction(async (tx) => {
+        assert.throws(() => tx.set("", "1"))
+        if (++waiting === 20) all.resolve(count())
+        await all.promise
+      })))
+    assert.strictEqual(await all.promise, before + 1)
+  })
+
   it("the open ops of another request do not hold up a commit", async () => {
     const kv = await openForTest()
     const [begun, committed] = [Promise.withResolvers<void>(), Promise.withResolvers<boolean>()]

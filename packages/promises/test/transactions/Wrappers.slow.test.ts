@@ -108,3 +108,15 @@ describe.each(cases)("%s, with %s for each request", (store, wrapper) => {
     assert.lengthOf(log.filter((line) => line.includes('"unknown"')), 1)
   })
 })
+
+it("a wrapper may have its calls on its prototype, and may clean up when the store has stopped", () =>
+  Effect.gen(function*() {
+    const kv = yield* DistKv
+    let cleanups = 0
+    const stopped = Effect.ensuring(kv.stopped, Effect.sync(() => cleanups++))
+    const wrapper: Service = Object.assign(Object.create(kv), { stopped })
+    const mails = yield* Effect.provideService(JobQueue.make("mails", Schema.Int), DistKv, wrapper)
+    yield* mails.add(1)
+    yield* mails.clear
+    assert.deepStrictEqual([(yield* mails.counts).waiting, cleanups], [0, 0])
+  }).pipe(Effect.provide([DistKvLayer.memory, Logger.layer([])]), Effect.runPromise))

@@ -59,7 +59,9 @@ const measureShare = <L extends Probed>({ call, node, startedAt }: NodeAttempt<L
   if (node.isBusy(now) && (call.backlog !== null || call.isWrite)) return Infinity
   const shares = nodes.all.length > 2 || nodes.mayHideOthers(node) ? maxShares : 2
   const share = (call.deadline - startedAt) / shares
-  return node.isPatchy(now) ? Math.min(share, 2 * node.patienceMs) : share
+  // A balancer may send a copy to the node at which the first attempt is stuck.
+  const mayBeStuck = node.isPatchy(now) || (call.attempts.length > 1 && nodes.mayHideOthers(node))
+  return mayBeStuck ? Math.min(share, 2 * node.patienceMs) : share
 }
 
 /** A node that serves another cluster is about to refuse a write. Without that answer, the write would be in doubt. */

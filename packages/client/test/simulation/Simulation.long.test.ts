@@ -2,8 +2,7 @@
 import { assert, it } from "@effect/vitest"
 import { simulateClients } from "./Simulation.ts"
 
-// fails-with: client-repeats-without-a-number, client-trusts-probes-of-another-connection
-// fails-with: client-waits-long-for-a-stuck-copy
+// fails-with: client-repeats-without-a-number, client-trusts-probes-of-another-connection, client-trusts-a-stuck-copy
 it.each([
   [6, "frames to each node"],
   [2, "frames through a proxy"],

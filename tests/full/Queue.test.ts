@@ -134,6 +134,23 @@ it("tells the parts that have not passed since the release, and the oldest varia
   ])
 })
 
+it("counts a part as passed only after a whole round, and with the files of today", async () => {
+  const release = { version: "1.0.0", atMs: Date.now() }
+  await run("axy")
+  const variants = [{ name: "x", commands: [] }, { name: "y", commands: [], files: ["deploy"] }]
+  const parts = [makePart("abc", { perRound: 2 }), makePart("xy", { variants })]
+  const listOpen = () =>
+    describeStatus(parts, { runs: readRecord(recordFile), hasChanged }, release).join("\n").match(/^\w(?=  )/gm)
+  expect(listOpen()).toEqual(["b"])
+  isChanged = true
+  expect(listOpen()).toEqual(["b", "y"])
+})
+
+it("reads a line without CPU time and failures, as a merge with an older branch brings", () => {
+  writeFileSync(recordFile, "a failed abc 2026-01-01T00:00:00.000Z   119 34\n")
+  expect(readRecord(recordFile).get("a")).toMatchObject({ seconds: 119, cpuSeconds: undefined, failures: 1, seed: 34 })
+})
+
 it("refuses a guarantee that cites a test which is in neither the gate nor the queue", () => {
   const files = ["test/Gate.slow.test.ts", "test/Queued.long.test.ts", "test/Forgotten.long.test.ts"]
   const variants = ["npm test -- --full test/Queued.long.test.ts", "npm run chaos -- flood"]

@@ -23,8 +23,9 @@ export const readRecord = (file: string): Map<string, Run> => {
   const runs = new Map<string, Run>()
   for (const line of readFileSync(file, "utf8").split("\n")) {
     if (line === "" || line.startsWith("#")) continue
-    const [, name = "", result, commit = "", endedAt = "", seconds, cpu, count, seed] =
-      /^(\S+) +(\w+) (\w+) (\S+Z) +(\d+) +(\d+|-) +(\d+) (\d+)$/.exec(line) ?? []
+    // A merge may bring lines of an older branch, which have neither CPU time nor failures.
+    const [, name = "", result, commit = "", endedAt = "", seconds, cpu = "-", count = result === "failed", seed] =
+      /^(\S+) +(\w+) (\w+) (\S+Z) +(\d+)(?: +(\d+|-) +(\d+))? (\d+)$/.exec(line) ?? []
     if (result !== "passed" && result !== "failed") throw new Error(`${file} has an invalid line: ${line}`)
     const other = runs.get(name)
     const failures = Math.max(Number(count), other?.failures ?? 0)

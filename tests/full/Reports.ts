@@ -2,6 +2,7 @@
 import type { Part } from "./Parts.ts"
 import { formatRun } from "./Record.ts"
 import { compareText, estimateSeconds, type History, listDue, planRound } from "./Round.ts"
+import type { Variant } from "./Variants.ts"
 
 /** A line for each run of the next round, and their sum. */
 export const describeRound = (parts: ReadonlyArray<Part>, history: History): ReadonlyArray<string> => {
@@ -22,7 +23,7 @@ export const describeRound = (parts: ReadonlyArray<Part>, history: History): Rea
   ]
 }
 
-/** The parts that have a failed variant or no pass since the release, and the variant that has waited longest. */
+/** What has failed, has changed files or lacks its round since the release, and the variant that has waited longest. */
 export const describeStatus = (
   parts: ReadonlyArray<Part>,
   history: History,
@@ -34,12 +35,12 @@ export const describeStatus = (
     return run === undefined ? `${name.padEnd(40)} never ran` : formatRun(name, run)
   }
   const open = parts.map((part) => {
-    const due = listDue(part, history).map(({ name }) => name)
-    const failed = due.filter((name) => runs.get(name)?.result === "failed")
-    if (failed.length > 0) return failed
-    return part.variants.some(({ name }) => Date.parse(runs.get(name)?.endedAt ?? "") > release.atMs)
-      ? []
-      : due.slice(0, 1)
+    const due = listDue(part, history)
+    const isRecent = ({ name }: Variant): boolean => Date.parse(runs.get(name)?.endedAt ?? "") > release.atMs
+    const failed = due.filter(({ name }) => runs.get(name)?.result === "failed")
+    const lacking = Math.max(0, part.perRound - part.variants.filter(isRecent).length)
+    return (failed.length > 0 ? failed : due.filter(({ files }, i) => i < lacking || files !== undefined))
+      .map(({ name }) => name)
   }).filter((names) => names.length > 0)
   const waiting = parts.flatMap((part) => listDue(part, history)).map(({ name }) => name)
     .sort((a, b) => compareText(runs.get(a)?.endedAt ?? "", runs.get(b)?.endedAt ?? ""))

@@ -8,9 +8,18 @@ import { isTransient, retry, sleepUnlessStopped } from "./Retry.ts"
 
 export type Store = Pick<DistKv["Service"], "list" | "entries" | "txn" | "watch" | "leases" | "stopped">
 
+/** Reads each member from the service itself. The methods of a user's class may need it for their private fields. */
+const forwardTo = (kv: DistKv["Service"]): object =>
+  new Proxy(kv, {
+    get: (_, name): unknown => {
+      const member: unknown = Reflect.get(kv, name)
+      return typeof member === "function" && !Object.hasOwn(kv, name) ? member.bind(kv) : member
+    }
+  })
+
 /** A copy of a service with other calls. A user's wrapper may have the rest on its prototype, which a spread loses. */
 export const replaceCalls = (kv: DistKv["Service"], calls: Partial<DistKv["Service"]>): DistKv["Service"] =>
-  Object.setPrototypeOf({ ...kv, ...calls }, kv)
+  Object.setPrototypeOf({ ...kv, ...calls }, forwardTo(kv))
 
 /** Milliseconds on the monotonic clock. */
 export const now: Effect.Effect<number> = Clock.clockWith((clock) => Effect.succeed(monotonicMs(clock)))

@@ -5,23 +5,28 @@
 
 type Listener = (reason: Error) => void
 
-/** All runs share one listener of the process, which would warn of more than ten. */
-const listeners = new Set<Listener>()
-const tellAll: Listener = (reason) => listeners.forEach((listener) => listener(reason))
-let event = ""
-
-/** Returns the function that removes the listener. */
-const listen = (listener: Listener): () => void => {
-  if (listeners.size === 0) {
-    // A first listener for rejections would keep the process from ending at one, and the monitor does not.
-    event = process.listenerCount("unhandledRejection") > 0 ? "unhandledRejection" : "uncaughtExceptionMonitor"
-    process.on(event, tellAll)
-  }
-  listeners.add(listener)
-  return () => {
-    if (listeners.delete(listener) && listeners.size === 0) process.off(event, tellAll)
+/** All runs share one listener for an event of the process, which would warn of more than ten. */
+const shareListener = (event: string): (listener: Listener) => () => void => {
+  const listeners = new Set<Listener>()
+  const tellAll: Listener = (reason) => listeners.forEach((listener) => listener(reason))
+  return (listener) => {
+    if (listeners.size === 0) process.on(event, tellAll)
+    listeners.add(listener)
+    return () => {
+      if (listeners.delete(listener) && listeners.size === 0) process.off(event, tellAll)
+    }
   }
 }
+
+const listenToRejections = shareListener("unhandledRejection")
+const listenToMonitor = shareListener("uncaughtExceptionMonitor")
+
+/**
+ * Returns the function that removes the listener. A first listener for rejections would keep the process from ending
+ * at one, and the monitor does not.
+ */
+const listen = (listener: Listener): () => void =>
+  process.listenerCount("unhandledRejection") > 0 ? listenToRejections(listener) : listenToMonitor(listener)
 
 export class UnseenErrors {
   private readonly thrown: Array<unknown> = []

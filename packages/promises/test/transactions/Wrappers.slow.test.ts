@@ -120,3 +120,28 @@ it("a wrapper may have its calls on its prototype, and may clean up when the sto
     yield* mails.clear
     assert.deepStrictEqual([(yield* mails.counts).waiting, cleanups], [0, 0])
   }).pipe(Effect.provide([DistKvLayer.memory, Logger.layer([])]), Effect.runPromise))
+
+it("a wrapper may be a class with private fields", () =>
+  Effect.gen(function*() {
+    const { entries: _entries, list: _list, status: _status, ...others } = yield* DistKv
+    class Reads {
+      readonly #kv: Service
+      constructor(kv: Service) {
+        this.#kv = kv
+      }
+      get status(): Service["status"] {
+        return this.#kv.status
+      }
+      list(...args: Parameters<Service["list"]>): ReturnType<Service["list"]> {
+        return this.#kv.list(...args)
+      }
+      entries(...args: Parameters<Service["entries"]>): ReturnType<Service["entries"]> {
+        return this.#kv.entries(...args)
+      }
+    }
+    const wrapper: Service = Object.assign(new Reads(yield* DistKv), others)
+    const mails = yield* Effect.provideService(JobQueue.make("mails", Schema.Int), DistKv, wrapper)
+    yield* mails.add(1)
+    yield* mails.clear
+    assert.strictEqual((yield* mails.counts).waiting, 0)
+  }).pipe(Effect.provide([DistKvLayer.memory, Logger.layer([])]), Effect.runPromise))

@@ -59,6 +59,23 @@ describe("a start from the bucket", () => {
     assert.deepStrictEqual(world.restore().entries.map(({ key }): string => key), ["a", "held"])
   })
 
+  // fails-with: new-cluster-keeps-the-marks
+  it("gives a marked lease its whole time, since the entry that cleared its mark may be lost (I39)", () => {
+    const world = backedUp({ takeoverAfter }, 1)
+    call(world, hold("held", 100 * T))
+    const node = world.replicas.node(leaderOf(world))
+    node.crash()
+    node.start()
+    world.awaitServing()
+    world.replicas.run(80 * T)
+    world.kill()
+    startOne(world)
+    world.replicas.run(90 * T)
+    assert.include(keysOf(world), "held")
+    world.replicas.run(15 * T)
+    assert.notInclude(keysOf(world), "held")
+  })
+
   it("counts the time before an operator declared the cluster dead", () => {
     const world = backedUp({}, 1)
     call(world, setKeys)

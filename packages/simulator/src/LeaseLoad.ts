@@ -24,7 +24,7 @@ export class LeaseLoad {
     this.isLoaded = isLoaded
     this.nextSerial = nextSerial
     this.recipes = new RecipeLoad(cluster, plan, isLoaded)
-    cluster.view.leases.begin(plan.settings.clockDrift ?? undefined)
+    cluster.view.leases.begin(plan.settings.clockDrift ?? undefined, plan.electionTimeoutMs)
   }
 
   /** Starts a client on a node that has just started, if the run has any. */

@@ -6,7 +6,7 @@ import { UnchangedGuard } from "./calls/UnchangedRange.ts"
 import { Entry, Key } from "./Entry.ts"
 import { NodeId } from "./Identity.ts"
 import { KeyRange, maxDeleteRange } from "./KeyRange.ts"
-import { LeaseId, LeaseOwner, Ttl } from "./Lease.ts"
+import { LeaseId, LeaseOwner, maxLeasesAtOnce, Ttl } from "./Lease.ts"
 import { Membership } from "./Membership.ts"
 import { Revision, SessionId, Term } from "./Position.ts"
 import { Token, TokenName } from "./Token.ts"
@@ -65,6 +65,8 @@ export type Grant = typeof Grant.Type
  * - `CreateToken`, `RevokeToken`: change the access tokens. `OpenOwnedSession`: a client's session for one credential.
  * - `AdvanceClock`: the store's clock shows `ms` milliseconds, by the clock of the leader of `term`. Deletes the first
  *   `most` keys whose time is over.
+ * - `MarkLeases`: leaders have served for `servedMs` in all. No keep-alive has reached the leases `marked` in this
+ *   term, and one has reached those `cleared`.
  */
 export const Command = Schema.TaggedUnion({
   NoOp: {},
@@ -118,6 +120,11 @@ export const Command = Schema.TaggedUnion({
     term: Term,
     ms: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })),
     most: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxDeleteRange }))
+  },
+  MarkLeases: {
+    servedMs: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })),
+    marked: Schema.Array(LeaseId).check(Schema.isMaxLength(maxLeasesAtOnce)),
+    cleared: Schema.Array(LeaseId).check(Schema.isMaxLength(maxLeasesAtOnce))
   }
 })
 export type Command = typeof Command.Type
@@ -142,7 +149,8 @@ export const commandKind: Readonly<Record<Command["_tag"], number>> = {
   RevokeToken: 21,
   OpenOwnedSession: 22,
   GuardedTxn: 10,
-  NestedTxn: 23
+  NestedTxn: 23,
+  MarkLeases: 24
 }
 
 const count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))

@@ -36,7 +36,8 @@ const housekeeping: ReadonlySet<string> = new Set([
   "OpenOwnedSession",
   "Seal",
   "GrantLease",
-  "EndLease"
+  "EndLease",
+  "MarkLeases"
 ])
 
 const isWrite = ({ record }: LogEntry): boolean => !housekeeping.has(decodeCommand(record)._tag)

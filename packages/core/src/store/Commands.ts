@@ -33,6 +33,7 @@ import { deleteRange } from "./commands/DeleteRange.ts"
 import { endLease } from "./commands/EndLease.ts"
 import { grantLease } from "./commands/GrantLease.ts"
 import { guardedTxn } from "./commands/GuardedTxn.ts"
+import { markLeases } from "./commands/leases/MarkLeases.ts"
 import { nestedTxn } from "./commands/nested/NestedTxn.ts"
 import { noOp } from "./commands/NoOp.ts"
 import { openOwnedSession } from "./commands/OpenOwnedSession.ts"
@@ -60,7 +61,8 @@ const definitions: { readonly [Tag in Command["_tag"]]: Definition<CommandOf<Tag
   RevokeToken: revokeToken,
   OpenOwnedSession: openOwnedSession,
   GuardedTxn: guardedTxn,
-  NestedTxn: nestedTxn
+  NestedTxn: nestedTxn,
+  MarkLeases: markLeases
 }
 
 export const definitionOf = (command: Command): Definition<Command> => definitions[command._tag]

@@ -97,6 +97,7 @@ export class NaiveStore {
       case "GrantLease":
       case "EndLease":
       case "AdvanceClock":
+      case "MarkLeases":
         return { says: "done", changed: 0, found: null }
     }
   }

@@ -1,4 +1,5 @@
 /** What the holders of leases and the setters of timed keys know in a simulated run, by their own clocks. */
+import type { PeerMessage } from "@distkv/core"
 import type { SimHost } from "../world/SimHost.ts"
 
 /** A promise of the cluster that a lease or key lives for `ttl` milliseconds. */
@@ -20,13 +21,17 @@ export class LeaseLedger {
   readonly endedAt = new Map<number, number>()
   /** The world's time after which no keep-alive of each lease is under way. */
   readonly askedUntil = new Map<number, number>()
+  /** The world's time at which a keep-alive of each lease last reached a node, perhaps as a late copy. */
+  readonly arrivedAt = new Map<number, number>()
+  electionTimeoutMs = 1000
   /** The speeds of the slowest and the fastest clock. */
   private slowest = 1
   private fastest = 1
   private allowance = 1.01
 
-  /** `clockDrift` is the setting of the run. */
-  begin(clockDrift: number | undefined): void {
+  /** Takes the settings of the run. */
+  begin(clockDrift: number | undefined, electionTimeoutMs: number = this.electionTimeoutMs): void {
+    this.electionTimeoutMs = electionTimeoutMs
     this.allowance = 1 + Math.max(clockDrift ?? 0, 0.01)
   }
 
@@ -34,6 +39,11 @@ export class LeaseLedger {
   note({ rate }: SimHost): void {
     this.slowest = Math.min(this.slowest, rate)
     this.fastest = Math.max(this.fastest, rate)
+  }
+
+  noteArrival(message: PeerMessage, now: number): void {
+    if (message._tag !== "AdminRequest" || message.command._tag !== "LeaseTimes") return
+    for (const id of message.command.leases) this.arrivedAt.set(id, now)
   }
 
   /** The most world milliseconds that a leader may take to count this time. */

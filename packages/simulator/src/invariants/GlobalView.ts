@@ -272,6 +272,7 @@ export class GlobalView {
   received(to: NodeId, message: PeerMessage): void {
     const role = this.nodes.get(to)?.last?.role
     if (role !== undefined) this.coverage.meeting(message._tag, role)
+    this.leases.noteArrival(message, this.world.now)
   }
 
   hardStateDurable(id: NodeId, before: HardState | null, after: HardState): void {

@@ -25,6 +25,7 @@ import { bounded } from "./progress/Quiescence.ts"
 import { shortTurns } from "./progress/ShortTurns.ts"
 import { slowMinority } from "./progress/SlowMinority.ts"
 import { stability } from "./progress/Stability.ts"
+import { abandonedLeases } from "./state/AbandonedLeases.ts"
 import { boundedCheckpoints } from "./state/BoundedCheckpoints.ts"
 import { discardedState } from "./state/DiscardedState.ts"
 import { exactlyOnce } from "./state/ExactlyOnce.ts"
@@ -72,6 +73,7 @@ export const allInvariants: ReadonlyArray<(view: GlobalView) => Invariant> = [
   pastReads,
   leaseTimes,
   leasesEnd,
+  abandonedLeases,
   indexedExpiry,
   boundedCheckpoints,
   wholeRevisions,

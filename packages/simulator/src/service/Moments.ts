@@ -28,9 +28,9 @@ export const linkMs = 1
 
 /** A node sends these by itself, for example a request for a session before its first write. */
 const ownKinds: ReadonlySet<number> = new Set(
-  (["NoOp", "OpenSession", "OpenOwnedSession", "GrantLease", "EndLease", "AdvanceClock"] as const).map((name) =>
-    commandKind[name]
-  )
+  (["NoOp", "OpenSession", "OpenOwnedSession", "GrantLease", "EndLease", "AdvanceClock", "MarkLeases"] as const).map((
+    name
+  ) => commandKind[name])
 )
 
 const carriesWrite = (message: PeerMessage): boolean =>

@@ -1,9 +1,9 @@
 /**
  * When leases end, by a leader's monotonic clock. Keep-alives are not in the log, so a new leader gives each lease its
- * whole time again.
+ * whole time again, less the age of its mark (`LeaseMarking.ts`).
  *
- * Invariant: a lease is due only after its time has passed since it was granted, kept alive or taken over, whatever the
- * difference between the clocks of leader and holder.
+ * Invariant: a lease is due only after its time has passed since it was granted, kept alive, marked or taken over,
+ * whatever the difference between the clocks of leader and holder.
  */
 import type { LeaseId } from "../../domain/Lease.ts"
 import type { Lease } from "../../store/tables/Leases.ts"
@@ -42,6 +42,11 @@ export class LeaseEnds {
     end.isQueued = true
     this.deadlines.add(end)
     return lease.ttl
+  }
+
+  /** Begins to time an inherited lease, of whose time to live `ageMs` have passed. */
+  takeOver(lease: Lease, now: number, ageMs: number): void {
+    this.renew(lease, now - ageMs * this.allowance)
   }
 
   get nextDeadline(): number {

@@ -10,6 +10,7 @@
  *   between, and the round begins again after a pause.
  * - The state may be behind the log. No expiry is logged behind a revocation, since the id may be granted again in
  *   between. An answer waits for a revocation of its lease, and for a grant that a follower may have applied first.
+ * - A keep-alive of a marked lease also waits until the mark is cleared (`LeaseMarking.ts`).
  * - Nothing ends during a transfer of leadership, since the successor knows of no keep-alives.
  */
 import { DeadlineExceeded } from "../../DistKvError.ts"
@@ -29,12 +30,13 @@ import { isQuorum } from "../rules/Quorum.ts"
 import { ReadQueue } from "../rules/ReadIndex.ts"
 import { Downtime } from "./Downtime.ts"
 import { LeaseEnds } from "./LeaseEnds.ts"
+import { LeaseMarking } from "./LeaseMarking.ts"
 import { shortLeaseMs } from "./LongLeases.ts"
 import { isLostLease, mayServe } from "./Permit.ts"
 import { revocationsIn } from "./Revocations.ts"
 import { allowanceFor, type StoreClock } from "./StoreClock.ts"
 
-/** The most leases that are taken over, and the most whose end is decided, with one heartbeat. */
+/** The most leases that are taken over in one turn, and the most whose end is decided with one heartbeat. */
 const leasesAtOnce = 1000
 /** The most timed keys that one entry deletes. */
 const keysAtOnce = 2000
@@ -52,6 +54,13 @@ interface Asked {
   readonly times: ReadonlyArray<number | null>
 }
 
+/** A confirmed request that waits until the entry at `index` is applied, and the one at `clearing` is committed. */
+interface Held {
+  readonly request: LeaseRequest
+  readonly index: number
+  clearing: number
+}
+
 export class LeaseKeeper {
   /** Null without `countDowntime`. */
   readonly downtime: Downtime | null
@@ -65,13 +74,14 @@ export class LeaseKeeper {
   private readonly log: LeaderLog
   private readonly replication: Replication
   private readonly ends: LeaseEnds
+  private readonly marking: LeaseMarking
   private readonly asked = new ReadQueue<Asked>()
   /** Requests that came too early. */
   private early: Array<LeaseRequest> = []
-  /** Confirmed requests that wait until the entry at `index` is applied. */
-  private held: Array<{ readonly request: LeaseRequest; readonly index: number }> = []
+  private held: Array<Held> = []
   /** The leases that are taken over from the leader before. */
   private inherited: Iterator<Lease> | null = null
+  private isInheriting = false
   /** Leases that were due when `round` began. */
   private due: ReadonlyArray<Lease> = []
   private round = 0
@@ -95,6 +105,7 @@ export class LeaseKeeper {
     const { test } = storeClock
     this.ends = new LeaseEnds(test === null ? allowanceFor(node.parts.clockDrift) : 1)
     if (test !== null) test.findNextLeaseEnd = () => this.ends.findNextEnd(test.isKept)
+    this.marking = new LeaseMarking(node, log)
     this.lastBeatAt = node.now
     this.downtime = node.parts.countDowntime ? new Downtime(node, log.notes) : null
     this.holdsCalls = node.parts.countDowntime
@@ -150,6 +161,9 @@ export class LeaseKeeper {
       this.holdsCalls = false
       this.node.turn.goOn()
     }
+    // Keep-alives that have waited for this leader get a heartbeat to arrive, and so need no marks.
+    if (this.inherited !== null && (this.hasBeat || this.isInheriting)) this.inherit(this.inherited)
+    this.marking.flush(mayEnd)
     if (!this.hasBeat) return
     this.hasBeat = false
     if (mayEnd) this.writeNotes()
@@ -157,7 +171,6 @@ export class LeaseKeeper {
     if (!mayServe(this.node)) this.sweep()
     const wasPaused = now - this.lastBeatAt > parts.electionTimeout / 2 && !this.storeClock.isSkipping
     this.lastBeatAt = now
-    if (this.inherited !== null) this.inherit(this.inherited)
     if (!mayEnd || wasPaused) {
       if (this.due.length > 0) this.round = this.replication.beginRound()
       return
@@ -215,8 +228,9 @@ export class LeaseKeeper {
     for (const { request, times } of reads) {
       const grantedBy: number = times.includes(null) || request.command.uploaded === true ? readIndex : 0
       const index = request.command.leases.reduce((last, id) => Math.max(last, revokedAt(id)), grantedBy)
-      if (index > 0) {
-        this.held.push({ request, index })
+      const clearing = this.findClearing(request, times)
+      if (index > 0 || clearing > 0) {
+        this.held.push({ request, index, clearing })
         continue
       }
       // The end of a short lease may have been decided while the quorum answered.
@@ -226,12 +240,22 @@ export class LeaseKeeper {
   }
 
   private answerHeld(): void {
-    const { machine: { applied }, parts: { permit } } = this.node
-    this.held = this.held.filter(({ index, request }) => {
+    const { commit, machine: { applied }, parts: { permit } } = this.node
+    this.held = this.held.filter((held) => {
+      const { index, request } = held
       if (index > applied || (request.command.uploaded === true && permit?.demandUpload(index) === false)) return true
-      request.done({ _tag: "LeaseTimes", times: this.timesOf(request) })
-      return false
+      if (held.clearing > commit) return true
+      const times = this.timesOf(request)
+      held.clearing = this.findClearing(request, times)
+      if (held.clearing === 0) request.done({ _tag: "LeaseTimes", times })
+      return held.clearing > 0
     })
+  }
+
+  /** An index that must be committed before the request may get these times; 0 if there is none. */
+  private findClearing({ command: { leases, renews } }: LeaseRequest, times: Asked["times"]): number {
+    if (!renews) return 0
+    return leases.reduce((last, id, i) => times[i] === null ? last : Math.max(last, this.marking.findClearing(id)), 0)
   }
 
   private timesOf({ command: { leases, renews } }: LeaseRequest): Asked["times"] {
@@ -240,7 +264,13 @@ export class LeaseKeeper {
     return leases.map((id) => {
       const lease = held.find(id)
       if (lease === undefined || (renews && isLostLease(machine, lease))) return null
-      return renews || !this.ends.has(id) ? this.ends.renew(lease, now) : this.ends.left(id, now)
+      if (!renews) {
+        this.takeOver(lease)
+        return this.ends.left(id, now)
+      }
+      const ttl = this.ends.renew(lease, now)
+      if (ttl !== null) this.marking.hear(id)
+      return ttl
     })
   }
 
@@ -269,6 +299,7 @@ export class LeaseKeeper {
     }
     if (mayAppend) this.writeNotes()
     this.beganMs = this.clock
+    this.marking.begin()
     const held = withoutNotes(leases)
     this.inherited = held.values()
     held.observe({
@@ -300,8 +331,17 @@ export class LeaseKeeper {
         this.inherited = null
         return
       }
-      if (!this.ends.has(value.id)) this.ends.renew(value, this.leaseTime)
+      this.takeOver(value)
     }
+    this.isInheriting = true
+    this.node.turn.goOn()
+  }
+
+  private takeOver(lease: Lease): void {
+    if (this.ends.has(lease.id)) return
+    // The counter of the marks runs in real time, which a `TestClock` does not follow.
+    const ageMs = this.storeClock.test === null ? this.marking.takeOver(lease.id) : 0
+    this.ends.takeOver(lease, this.leaseTime, ageMs)
   }
 
   private endLeases(): void {

@@ -52,7 +52,7 @@ const revokeUntilDone = Effect.fnUntraced(function*(
 export type Revocation = Effect.Effect<string | null>
 
 /**
- * The attempts go on until the store stops: a new leader gives every lease its whole ttl again, so the lease outlasts
+ * The attempts go on until the store stops: time without a leader does not count, so the lease outlasts
  * an outage of any length.
  */
 export const revokeUntilStopped = (

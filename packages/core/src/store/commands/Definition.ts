@@ -24,7 +24,7 @@ export interface ClusterState {
   readonly sessions: WriteSessions
   readonly leases: Leases
   readonly ends: KeyExpiry
-  readonly tables: Pick<RowTables, "tokens" | "sessionOwners">
+  readonly tables: Pick<RowTables, "tokens" | "sessionOwners" | "leaseMarks">
   readonly tokenChanges: TokenChanges
   readonly configure: (membership: Membership) => void
 }

@@ -28,10 +28,11 @@ export const endLease: Definition<CommandOf<"EndLease">> = {
   prepare: ({ lease }, source) =>
     new KeyPrefetch(source, source.ends.readLease(lease), () => source.ends.keysOf(lease)),
 
-  apply: (view, counters, { expired, lease }, { ends, leases }) => {
+  apply: (view, counters, { expired, lease }, { ends, leases, tables }) => {
     if (leases.find(lease) === undefined) return nothing({ _tag: "LeaseNotFound", revision: counters.revision })
     const events = deleteKeys(view, counters, ends.keysOf(lease), expired)
     leases.end(lease)
+    tables.leaseMarks.clear(lease)
     return { outcome: { _tag: "Deleted", revision: counters.revision, deleted: events.length }, events }
   },
 

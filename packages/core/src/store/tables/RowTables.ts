@@ -14,6 +14,7 @@ import { sessionKeyBytes, type SessionRow } from "../../domain/SessionRow.ts"
 import type { StateStore } from "../../ports/StateStore.ts"
 import { KeyExpiry } from "../expiry/KeyExpiry.ts"
 import { Fingerprint } from "./Fingerprint.ts"
+import { LeaseMarks } from "./LeaseMarks.ts"
 import { Leases } from "./Leases.ts"
 import { SessionOwners } from "./SessionOwners.ts"
 import { numberIn, type RowTable, tableSpan } from "./TableRow.ts"
@@ -33,11 +34,21 @@ export class RowTables {
   readonly tokens = new Tokens(this.fingerprint)
   readonly sessionOwners = new SessionOwners(this.sessions, this.fingerprint)
   readonly termStarts = new TermStarts(this.fingerprint)
+  readonly leaseMarks = new LeaseMarks(this.fingerprint)
   /** Each at the place of its number. */
   private readonly all: ReadonlyArray<RowTable>
 
   constructor(others: ReadonlyArray<RowTable> = []) {
-    this.all = [this.sessions, this.leases, this.ends, this.tokens, this.sessionOwners, this.termStarts, ...others]
+    this.all = [
+      this.sessions,
+      this.leases,
+      this.ends,
+      this.tokens,
+      this.sessionOwners,
+      this.termStarts,
+      this.leaseMarks,
+      ...others
+    ]
   }
 
   /** Fills empty tables from a store, in small steps. Returns the first flaw. Throws `StorageFailed`. */

@@ -1,6 +1,6 @@
 /**
  * I40: no key outlives its lease. And under a healthy leader, abandoned leases and keys with a time to live end soon
- * after their time. The times are checked during calm phases, because each change of leader may add a whole ttl.
+ * after their time. The times are checked during calm phases, because changes of the leader may add a whole ttl.
  */
 import { clockGrainMs } from "@distkv/core/internal/simulator"
 import type { Calm } from "../../CalmPhase.ts"

@@ -58,18 +58,33 @@ describe("nodes that are short of CPU time", () => {
 
   // fails-with: hands-over-its-overload
   it("keep it if a flood of calls may be the cause", () => {
-    const { cluster, leader, starve } = start(1, 100)
+    const { cluster, leader, starve } = start(1, 500)
     const { elections } = cluster.view
     starve([leader], 700, 20_000)
     assert.strictEqual(cluster.view.elections, elections)
   })
 
+  // fails-with: takes-a-burst-for-a-flood
+  it.each([20, 200])("lose it if the calls of %i callers only pile up during their stalls", (callers) => {
+    const { cluster, leader } = start()
+    cluster.run(10_000)
+    for (let stalls = 0; stalls < 15 && cluster.leader() === leader; stalls++) {
+      for (let i = 0; i < callers; i++) cluster.fork(leader, set("k", "v"))
+      cluster.run(25)
+      cluster.pause(leader)
+      cluster.run(700)
+      cluster.resume(leader)
+    }
+    assert.notStrictEqual(cluster.leader(), leader)
+  })
+
   // fails-with: overload-excuses-for-ever
   it("have that excuse for two minutes of each flood", () => {
-    const load = new LeaderLoad(1000, 0)
+    const load = new LeaderLoad(1000, -1000, 0)
+    let served = 0
     const countExcusedSeconds = (from: number): number =>
       Array.from({ length: 200 }, (_, second) => {
-        load.beat(1000 * (from + second), true, 500, 0)
+        load.beat(1000 * (from + second), true, served += 50_000)
         return load.explainsDelays
       }).filter(Boolean).length
     assert.deepStrictEqual([0, 200, 420].map(countExcusedSeconds), [120, 0, 120])

@@ -77,6 +77,8 @@ export class PendingReads {
   /** How long reads that skipped the queue have waited for the disk since the last turn, in the unit of `Work.ts`. */
   private immediateWork = 0
   count = 0
+  /** How often a caller was told to read. */
+  servedCount = 0
   /** True if a local read waits for a revision. A request to the leader brings the entries that it has deferred. */
   lacksRevision = false
 
@@ -255,6 +257,7 @@ export class PendingReads {
       if (read.settled) continue
       this.leave(read)
       this.weight += answerWeight
+      this.servedCount++
       tell(read, null)
     }
     // If a read has found damaged data, the node has stopped and settled all others.

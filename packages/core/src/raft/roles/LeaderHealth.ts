@@ -58,7 +58,7 @@ export class LeaderHealth {
     this.since = node.now
     this.lastBeatAt = node.now
     this.lookedAt = node.now
-    this.load = new LeaderLoad(node.parts.electionTimeout, node.log.last)
+    this.load = new LeaderLoad(node.parts.electionTimeout, node.now, this.servedCalls)
     this.lateLog = new LateLog(node.parts.electionTimeout)
     this.pauses = new Pauses(node.parts.electionTimeout, node.parts.heartbeat, node.now)
   }
@@ -71,7 +71,7 @@ export class LeaderHealth {
     if (node.now - this.lastBeatAt > electionTimeout / 2) this.graceUntil = node.now + electionTimeout / 2
     if (this.pauses.beat(this.lastBeatAt + skippedMs, node.now)) node.counters.pauses++
     this.lastBeatAt = node.now
-    this.load.beat(node.now, node.parts.cpu.isStarved, node.writes.count + node.reads.count, node.log.last)
+    this.load.beat(node.now, node.parts.cpu.isStarved, this.servedCalls)
     if (node.diskSpeed.isWritingBulk) this.lateLog.noteBulk(node.now)
     if (node.now - this.lookedAt >= electionTimeout / 2) this.look()
     if (this.hasLostQuorum()) this.resignation = "most voters have not answered for an election timeout"
@@ -145,6 +145,10 @@ export class LeaderHealth {
       this.hasCpuTime(id) && node.now - replication.lateAt(id) >= 2 * electionTimeout &&
       replication.match(id) > node.durable.index
     return { text: "its log writes take more than half an election timeout", isBetterOff }
+  }
+
+  private get servedCalls(): number {
+    return this.node.log.last + this.node.reads.servedCount
   }
 
   private get sendsSnapshot(): boolean {

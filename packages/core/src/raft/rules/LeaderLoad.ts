@@ -1,12 +1,13 @@
 /**
- * Decides whether a leader is slow because of the calls that it gets. They would move with the leadership, to a node
+ * Decides whether a leader is slow because of the calls that it serves. They would move with the leadership, to a node
  * whose code for them is not compiled yet, and the hand-over (thesis §3.10) would delay the renewals of locks.
  *
- * Invariant: the load is an excuse for a limited time, since calls also pile up on a node with too little CPU time.
+ * Invariant: only the rate of served calls counts, and for a limited time. Open calls do not, nor does the burst after
+ * a pause, since calls also pile up on a node that stalls for another reason.
  */
 
-/** A leader that is short of CPU time counts as overloaded with this many calls, open or logged since a heartbeat. */
-const manyCalls = 100
+/** A leader that is short of CPU time counts as overloaded if it serves this many calls a second. */
+const floodRate = 1000
 /** In election timeouts: how long an overload is remembered, as its pauses are, and how long it is an excuse. */
 const rememberedTimeouts = 10
 const excusedTimeouts = 120
@@ -14,22 +15,25 @@ const excusedTimeouts = 120
 export class LeaderLoad {
   explainsDelays = false
   private readonly electionTimeout: number
-  private lastIndex: number
+  /** The beginning of the period over which the rate is measured, and the number of served calls then. */
+  private period: { readonly at: number; readonly served: number }
   private since = 0
   private seenAt = -Infinity
 
-  constructor(electionTimeout: number, lastIndex: number) {
-    this.lastIndex = lastIndex
+  /** `served` grows by one with each read that was served, and with each entry of the log. */
+  constructor(electionTimeout: number, now: number, served: number) {
+    this.period = { at: now, served }
     this.electionTimeout = electionTimeout
   }
 
   /** Called with every heartbeat. */
-  beat(now: number, isStarved: boolean, openCalls: number, lastIndex: number): void {
-    const calls = Math.max(openCalls, lastIndex - this.lastIndex)
-    this.lastIndex = lastIndex
-    const isRecent = (): boolean => now - this.seenAt <= rememberedTimeouts * this.electionTimeout
+  beat(now: number, isStarved: boolean, served: number): void {
+    const { electionTimeout, period } = this
+    const rate = 1000 * (served - period.served) / Math.max(now - period.at, electionTimeout)
+    if (now - period.at >= electionTimeout) this.period = { at: now, served }
+    const isRecent = (): boolean => now - this.seenAt <= rememberedTimeouts * electionTimeout
     if (!isRecent()) this.since = now
-    if (isStarved && calls >= manyCalls) this.seenAt = now
-    this.explainsDelays = isRecent() && now - this.since < excusedTimeouts * this.electionTimeout
+    if (isStarved && rate >= floodRate) this.seenAt = now
+    this.explainsDelays = isRecent() && now - this.since < excusedTimeouts * electionTimeout
   }
 }

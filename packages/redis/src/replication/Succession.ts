@@ -5,7 +5,7 @@
  *     the owner …            Raft's leader        another voter
  *     serves                 asks it to resign    forwards to it
  *     is stalled             claims after 1 s     leaves it when that claim is announced
- *     led, and is silent   claims at once       leaves it when that claim is announced
+ *     led, and is silent     claims at once       leaves it when that claim is announced
  *     has resigned           claims at once       claims after `vacantMs`
  *     cannot be reached      claims at once       claims after `unreachableMs`
  *

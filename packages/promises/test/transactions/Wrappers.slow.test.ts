@@ -132,14 +132,14 @@ it("a wrapper may be a class with private fields", () =>
       get status(): Service["status"] {
         return this.#kv.status
       }
-      list(...args: Parameters<Service["list"]>): ReturnType<Service["list"]> {
+      list(...args: Parameters<Service["list"]>): unknown {
         return this.#kv.list(...args)
       }
-      entries(...args: Parameters<Service["entries"]>): ReturnType<Service["entries"]> {
+      entries(...args: Parameters<Service["entries"]>): unknown {
         return this.#kv.entries(...args)
       }
     }
-    const wrapper: Service = Object.assign(new Reads(yield* DistKv), others)
+    const wrapper = Object.assign(new Reads(yield* DistKv), others) as Service
     const mails = yield* Effect.provideService(JobQueue.make("mails", Schema.Int), DistKv, wrapper)
     yield* mails.add(1)
     yield* mails.clear

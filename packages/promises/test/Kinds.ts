@@ -13,7 +13,7 @@ const kindsOnDisk = ["disk", "thread", "frames", "HTTP", "shared", "attached"]
  * no `nodeOptions`, and is left out with them.
  */
 export const forEachKind = (
-  declare: (store: () => DistKv) => void,
+  declare: (store: () => DistKv, kind: string) => void,
   logs: Pick<StartOptions, "log" | "logLevel"> = { logLevel: "none" },
   nodeOptions?: Pick<NodeOptions, "settings">
 ): void =>
@@ -38,5 +38,5 @@ export const forEachKind = (
       await owner?.exit()
       fs.rmSync(dataDir, { recursive: true, force: true })
     }, 60_000)
-    declare(() => stores[0]!)
+    declare(() => stores[0]!, kind)
   })

@@ -7,7 +7,7 @@ const toReason = (error: unknown): unknown =>
   error instanceof DistKvError && error.code === "Overloaded" ? error.reason : error
 
 forEachKind(
-  (store) =>
+  (store, kind) =>
     it("a burst beyond a limit is refused with that reason", { timeout: 120_000 }, async () => {
       const kv = store()
       await kv.set("warm", "up", { timeout: "1m" })
@@ -17,9 +17,12 @@ forEachKind(
       const reasons = ends.flatMap((end) => end.status === "fulfilled" ? [] : toReason(end.reason))
       assert.deepStrictEqual([...new Set(reasons)], ["limit"])
       const { overloaded, overloadedBy } = await kv.metrics()
-      assert.deepStrictEqual([overloaded, overloadedBy?.limit], [reasons.length, reasons.length])
+      assert.strictEqual(overloadedBy?.limit, overloaded)
+      // A client may try a refused call on a further connection, and the node counts each attempt.
+      if (["disk", "thread"].includes(kind)) assert.strictEqual(overloaded, reasons.length)
+      else assert.isAtLeast(overloaded, reasons.length)
       const text = await kv.metrics({ format: "prometheus" })
-      assert.include(text, `distkv_overload_reasons_total{reason="limit"} ${reasons.length}\n`)
+      assert.include(text, `distkv_overload_reasons_total{reason="limit"} ${overloaded}\n`)
     }),
   undefined,
   { settings: { limits: { pendingWrites: 2 } } }

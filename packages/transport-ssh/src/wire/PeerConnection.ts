@@ -63,8 +63,6 @@ export class PeerConnection {
   readonly dialled: boolean
   readonly pings = new Pings()
   readonly startedAt = performance.now()
-  /** When the last bytes were read, by `performance.now`. */
-  heardAt = performance.now()
   /** True once the peer's hello has arrived on every required lane. */
   established = false
   closed = false
@@ -95,7 +93,7 @@ export class PeerConnection {
       bulk: this.makeLane("bulk"),
       service: this.makeLane("service")
     }
-    emitAtOnce(end.socket, () => this.heardAt = performance.now())
+    emitAtOnce(end.socket)
     end.socket.once("close", () => this.fail("the connection was lost"))
   }
 

@@ -8,7 +8,7 @@ export const overloadReasons = ["load", "cpu", "disk", "memory", "follower", "ta
  * - `load`: calls of this kind keep arriving faster than they are served.
  * - `cpu`: a node is short of CPU time.
  * - `disk`: a disk does not keep up, or has no room for a copy.
- * - `memory`: the leader's memory is too small for the rate of changes.
+ * - `memory`: the leader's memory is too small for the rate of changes, or to cache the keys that batches change.
  * - `follower`: a follower is catching up, or its link to the leader is too slow.
  * - `takeover`: the cluster has started from a bucket, and waits until the locks of its predecessor are over.
  * - `limit`: too many calls, bytes or leases are in progress at once.

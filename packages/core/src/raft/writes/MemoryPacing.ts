@@ -1,7 +1,7 @@
 /**
- * Tells the leader's gate (`WriteGate.ts`) when the next checkpoint has reached its bound of memory
- * (`store/keys/CheckpointMemory.ts`). Applying pauses only at twice that bound, which leaves room for expiry, and for
- * small writes that overtake an import.
+ * Tells the leader's gate (`WriteGate.ts`) when memory is short: the next checkpoint has reached its bound
+ * (`store/keys/CheckpointMemory.ts`), or batches wait for rows that are not cached (`ColdBatches.ts`). Applying pauses
+ * only at twice that bound, which leaves room for expiry, and for small writes that overtake an import.
  *
  * Invariant: below the bound, a write of any size is taken. So the first one in line fits once a checkpoint has begun.
  */
@@ -9,6 +9,7 @@ import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { deletionBytes, estimateRecordMemory } from "../../store/keys/CheckpointMemory.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import { ColdBatches } from "./ColdBatches.ts"
 import { Overtaking } from "./Overtaking.ts"
 import type { PendingWrite } from "./PendingWrite.ts"
 
@@ -16,7 +17,8 @@ import type { PendingWrite } from "./PendingWrite.ts"
 const reserveShare = 1 / 4
 
 export class MemoryPacing {
-  private readonly node: Pick<NodeState, "log" | "machine" | "space" | "writes">
+  readonly cold: ColdBatches
+  private readonly node: Pick<NodeState, "log" | "machine" | "parts" | "space" | "writes">
   private readonly firstIndex: LogIndex
   private readonly overtaking = new Overtaking()
   /** The estimated memory of this leader's entries that are not applied yet. */
@@ -27,18 +29,23 @@ export class MemoryPacing {
   /** Make it before the leader's first entry. */
   constructor(node: MemoryPacing["node"]) {
     this.node = node
+    this.cold = new ColdBatches(node)
     this.firstIndex = (node.log.last + 1) as LogIndex
   }
 
-  logged({ record }: LogEntry): void {
-    this.loggedBytes += estimateRecordMemory(record)
+  logged(entry: LogEntry): void {
+    this.loggedBytes += estimateRecordMemory(entry.record)
+    this.cold.logged(entry)
   }
 
-  applied({ index, record }: LogEntry): void {
-    if (index >= this.firstIndex) this.loggedBytes -= estimateRecordMemory(record)
+  applied(entry: LogEntry): void {
+    if (entry.index < this.firstIndex) return
+    this.loggedBytes -= estimateRecordMemory(entry.record)
+    this.cold.applied(entry)
   }
 
   get holdsWrites(): boolean {
+    if (this.cold.holdsWrites) return true
     const { machine, space } = this.node
     const share = (machine.checkpointMemory + this.loggedBytes) / machine.checkpointMemoryBound
     // On a full disk, no checkpoint would end the wait, and the write gets its own refusal.

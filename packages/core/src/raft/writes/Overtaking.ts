@@ -18,7 +18,7 @@ import type { PendingWrite } from "./PendingWrite.ts"
 
 /** A small write has at most so many bytes and keys, and no range. */
 const smallBytes = 4096
-const smallKeys = 8
+export const smallKeys = 8
 /** What the comparison with one waiting write takes of the reserve. That bounds the work behind a long queue. */
 const comparisonBytes = 16
 

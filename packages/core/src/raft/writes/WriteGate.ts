@@ -103,8 +103,10 @@ const makeMemoryCause = ({ id, machine }: Node, { log }: LeaderParts): Cause => 
   refusal: {
     reason: "memory",
     describe: () =>
-      `the checkpoints of ${id} do not keep up with the writes, and its memory limits each to ` +
-      `${Math.ceil(machine.checkpointMemoryBound / MiB)} MiB${advise("give it more memory or a faster disk")}`,
+      (log.memory.cold.holdsWrites
+        ? `the store of ${id} is larger than its page cache, so batches wait for its disk`
+        : `the checkpoints of ${id} do not keep up with the writes, and its memory limits each to ` +
+          `${Math.ceil(machine.checkpointMemoryBound / MiB)} MiB`) + advise("give it more memory or a faster disk"),
     findMarginMs: findCheckpointMargin,
     findRetryMs: () => 500
   }

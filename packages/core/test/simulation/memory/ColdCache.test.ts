@@ -1,9 +1,9 @@
 /** Each first read of a row stops the node's thread, and together they would take several election timeouts. */
 import { DistKv, Op } from "@distkv/core"
 import type { SimCluster } from "@distkv/simulator"
-import { get, set } from "@distkv/simulator/internal/calls"
+import { get, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, it } from "@effect/vitest"
-import { Array as Arr, Effect } from "effect"
+import { Array as Arr, Duration, Effect } from "effect"
 import { batchKeys, nameKey, setBatch, setExpiringBatch, startStore } from "./LargeStore.ts"
 
 const keys = Arr.makeBy(2 * batchKeys, nameKey)
@@ -76,4 +76,41 @@ it.each(Object.keys(writes))("%s reads its keys and their expiry before it chang
   }
   const { revision } = cluster.call(indexed, set("before", "v"))
   assert.strictEqual(callCalmly(cluster, writes[name]!).revision, revision + 1)
+})
+
+/** Imports 100 batches, 32 at once, while the leader takes so long for each new key. Small writes are made beside it. */
+const importBesideWrites = (missMs: number, timeout: number) => {
+  const cluster = startStore(3, () => undefined)
+  for (const id of cluster.ids) cluster.crash(id)
+  for (const id of cluster.ids) cluster.node(id).disk.memory.missMs = missMs
+  for (const id of cluster.ids) cluster.restart(id)
+  cluster.converge()
+  const leader = cluster.leader()!
+  // The leader learns from the first batch that its reads are cold.
+  cluster.call(leader, setBatch(100))
+  const waits: Array<number> = []
+  const write = Effect.map(Effect.timed(set("small", "v", patient)), ([took]) => waits.push(Duration.toMillis(took)))
+  cluster.fork(leader, Effect.forever(Effect.delay(write, 50)))
+  const all = Effect.forEach(Arr.range(0, 99), (n) => Effect.exit(setBatch(n, timeout)), { concurrency: 32 })
+  const began = cluster.now
+  const tags = cluster.call(leader, all).map(tagOf)
+  const tookMs = cluster.now - began
+  const page = Effect.flatMap(DistKv, (kv) => kv.list({ prefix: "users/", limit: 1, count: true, ...patient }))
+  return { tags, tookMs, waits, stored: cluster.call(leader, page).count! - batchKeys }
+}
+
+// fails-with: cold-batches-fill-the-log
+it("a small write waits for few keys of a cold import, which keeps the disk busy", () => {
+  const { stored, tags, tookMs, waits } = importBesideWrites(1, 60_000)
+  assert.deepStrictEqual([new Set(tags), stored], [new Set(["success"]), 100 * batchKeys])
+  assert.isAbove(waits.length, 5)
+  assert.isBelow(Math.max(...waits), 500)
+  assert.isBelow(tookMs, 1.2 * 100 * batchKeys)
+})
+
+// fails-with: cold-batches-fill-the-log
+it("cold batches that would miss their deadline are refused, and have no effect", () => {
+  const { stored, tags } = importBesideWrites(2, 2500)
+  assert.deepStrictEqual(new Set(tags), new Set(["success", "Overloaded"]))
+  assert.strictEqual(stored, batchKeys * tags.filter((tag) => tag === "success").length)
 })

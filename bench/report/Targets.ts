@@ -100,6 +100,14 @@ const httpRatios: ReadonlyArray<readonly [section: string, label: string, least:
   ["values", "64 writing 256 KiB", 0.9]
 ]
 
+/** The most that a failover may take, as a share of etcd's. */
+const pauseTargets = [
+  ["killed", "kill", "client", 0.15],
+  ["killed", "kill", "redis", 0.2],
+  ["frozen", "freeze", "client", 0.4],
+  ["frozen", "freeze", "redis", 0.6]
+] as const
+
 const targets: ReadonlyArray<Target> = [
   ...httpRatios.map(([section, label, least]) =>
     atLeast(section, `HTTP, ${label} / etcd's Go client`, same(least), findRatioWithInterval(label, "http", "etcd"))
@@ -207,10 +215,10 @@ const targets: ReadonlyArray<Target> = [
   ...(["backlog", "single"] as const).map((row) =>
     atLeast("jobs", `least share of a replica, ${jobRows[row].label}`, same(0.25), findInRow(row, findLeastShare))
   ),
-  ...([["client", 0.15], ["redis", 0.2]] as const).flatMap(([contender, most]) =>
+  ...pauseTargets.flatMap(([failure, event, contender, most]) =>
     [3, 5].map((voters) => {
-      const find = findPauseRatio({ contender, failure: "killed", voters })
-      return atMost("failover", `pause after a kill / etcd, ${contender}, ${voters} voters`, same(most), find)
+      const find = findPauseRatio({ contender, failure, voters })
+      return atMost("failover", `pause after a ${event} / etcd, ${contender}, ${voters} voters`, same(most), find)
     })
   ),
   ...redisFigures.map((figure) =>

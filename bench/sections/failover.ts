@@ -20,6 +20,8 @@ const title = "Failover"
 const writeEveryMs = 10
 /** The load before a failure lasts one to two times this, so that failures fall anywhere between two heartbeats. */
 const loadMs = 1000
+/** A leader that has replaced a silent one cannot be suspected early for ten election timeouts. */
+const restMs = 11_000
 
 interface System {
   readonly cluster: Restarting
@@ -116,7 +118,10 @@ const run = async (testbed: Testbed, options: Options): Promise<void> => {
       const system = await systems[name](testbed.makePath(`failover-${name}-${voters}`), voters)
       await testbed.start([system.cluster])
       for (let round = 0; round < rounds; round++) {
-        for (const failure of chosen) pauses.push(...await failOnce(system, failure))
+        for (const failure of chosen) {
+          pauses.push(...await failOnce(system, failure))
+          if (failure === "frozen" && name === "distkv") await sleep(restMs)
+        }
         save(conclude(pauses))
       }
       await testbed.stop(system.cluster)

@@ -8,6 +8,7 @@ import { type MemberFault, memberFaults } from "./faults/MemberFault.ts"
 import { majority } from "./invariants/GlobalView.ts"
 import { ClosedLinks } from "./world/ClosedLinks.ts"
 import type { Prng } from "./world/Prng.ts"
+import { SilentLinks } from "./world/SilentLinks.ts"
 import type { SimCluster } from "./world/SimCluster.ts"
 
 /** The properties of a calm phase. */
@@ -57,6 +58,11 @@ export class CalmPhase<App> {
   run(): string {
     const { cluster, options } = this
     const { electionTimeoutMs, equalWithinMs, heartbeatMs, lost, slowestRate } = options
+    // A leader's limit of silence allows for its heartbeat, but not for followers whose clocks run twice as fast.
+    if (options.fastestRate > 2 * slowestRate) {
+      SilentLinks.of(cluster).isReported = false
+      cluster.run(electionTimeoutMs / slowestRate)
+    }
     cluster.until("one leader and equal nodes (I30)", () => cluster.isConverged(), equalWithinMs)
     const leader = cluster.leader()!
     const record = cluster.view.node(leader)

@@ -225,6 +225,7 @@ const openTransport = Effect.fnUntraced(function*(
     features: (id) => links.features(id),
     level: (id) => links.level(id),
     isStarved: links.isStarved,
+    silentMs: links.silentMs,
     call: makeCall(parts, links),
     identify: (address, publicKey, remainingMs) =>
       Effect.flatMap(

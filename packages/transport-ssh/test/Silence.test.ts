@@ -29,6 +29,8 @@ const makeLink = Effect.gen(function*() {
     counters,
     isStarved: () => links.isStarved(member.id),
     reported,
+    socket,
+    silentMs: () => links.silentMs(member.id),
     send: () => void bytesWritten++,
     receive: () => void bytesRead++,
     /** Ticks this many times, with this many milliseconds before each tick. */
@@ -105,6 +107,18 @@ describe("a silent link", () => {
       assert.isTrue(connection.closed)
     }))
 })
+
+it.live("a peer's silence lasts since its last byte, also of an incomplete packet, and for ever without a link", () =>
+  Effect.gen(function*() {
+    const { connection, silentMs, socket, tick } = yield* makeLink
+    tick(3, 50)
+    assert.strictEqual(silentMs(), 150)
+    socket.push(Buffer.of(0))
+    tick(1, 50)
+    assert.strictEqual(silentMs(), 50)
+    connection.destroy("the test has ended it")
+    assert.strictEqual(silentMs(), Infinity)
+  }))
 
 it.live("a peer counts as short of CPU time while it announces the slowest pace", () =>
   Effect.gen(function*() {

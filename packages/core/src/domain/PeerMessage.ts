@@ -21,6 +21,9 @@ const count = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: Number.MA
 /** The longest time a call may take, in milliseconds. A higher `remainingMs` of a peer counts as this. */
 export const maxCallMs = 60_000
 
+/** The longest limit of silence that fits into an append. */
+export const maxSilenceLimitMs = 0x7fff
+
 /** The state of a node's link to another member. The leader promotes only members that every live voter can reach. */
 export const Link = Schema.Struct({ id: NodeId, accepts: Schema.Boolean, connected: Schema.Boolean })
 export type Link = typeof Link.Type
@@ -221,13 +224,15 @@ const termStarts = Schema.Array(LogId).check(Schema.isMinLength(1), Schema.isMax
 /**
  * Replicates entries after `previous`, or (without entries) is a heartbeat (§5.3). `round` numbers the leader's rounds
  * of contact. `clock` is the time of the store's clock, sent only while keys have a time to live.
+ * After `silenceLimitMs` without a further byte, the leader may be suspected (`raft/timing/SilenceLimit.ts`).
  */
 const appendHeader = {
   term: Term,
   previous: LogId,
   committed: LogIndex,
   round: count,
-  clock: Schema.optionalKey(count)
+  clock: Schema.optionalKey(count),
+  silenceLimitMs: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: maxSilenceLimitMs })))
 }
 
 /** The Schema of all messages, with the fields of log entries. The hand-written codec is tested against it. */
@@ -249,6 +254,7 @@ export interface AppendRequest {
   readonly committed: LogIndex
   readonly round: number
   readonly clock?: number
+  readonly silenceLimitMs?: number
   readonly entries: ReadonlyArray<LogEntry>
 }
 

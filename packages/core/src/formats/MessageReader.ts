@@ -55,8 +55,8 @@ const flawed = (flaw: string): Flawed => ({ _tag: "Flawed", flaw })
 const readAppend = (bytes: Uint8Array): PeerMessage | Flawed => {
   if (bytes.length < appendOverheadBytes) return flawed("cut off")
   const flags = getU16(bytes, 2)
-  if (flags > appendHasClock) return flawed("an unknown flag")
-  const start = flags === 0 ? appendOverheadBytes : appendOverheadBytes + appendClockBytes
+  const hasClock = (flags & appendHasClock) !== 0
+  const start = hasClock ? appendOverheadBytes + appendClockBytes : appendOverheadBytes
   if (bytes.length < start) return flawed("cut off")
   for (let at = 8; at < start; at += 8) {
     if (getU64(bytes, at) > Number.MAX_SAFE_INTEGER) return flawed("a number beyond 2^53 - 1")
@@ -65,15 +65,13 @@ const readAppend = (bytes: Uint8Array): PeerMessage | Flawed => {
   const previous: LogId = { term: getU64(bytes, 16) as Term, index: getU64(bytes, 24) as LogIndex }
   const entries = readEntries(bytes, start, getU32(bytes, 4), term, previous)
   if (typeof entries === "string") return flawed(entries)
-  const append: PeerMessage = {
-    _tag: "AppendRequest",
-    term,
-    previous,
-    committed: getU64(bytes, 32) as LogIndex,
-    round: getU64(bytes, 40),
-    entries
-  }
-  return flags === 0 ? append : { ...append, clock: getU64(bytes, appendOverheadBytes) }
+  const committed = getU64(bytes, 32) as LogIndex
+  const round = getU64(bytes, 40)
+  const silenceLimitMs = flags >> 1
+  const append: PeerMessage = silenceLimitMs === 0
+    ? { _tag: "AppendRequest", term, previous, committed, round, entries }
+    : { _tag: "AppendRequest", term, previous, committed, round, entries, silenceLimitMs }
+  return hasClock ? { ...append, clock: getU64(bytes, appendOverheadBytes) } : append
 }
 
 /** `count` sound records, contiguous after `previous`, their terms never falling and never above the leader's. */

@@ -8,7 +8,7 @@
  * |---|---|
  * | VoteRequest | flags u8 (1 pre-vote, 2 transfer), u8 0, term u64, last term u64, last index u64 |
  * | VoteReply | flags u8 (1 pre-vote, 2 granted), u8 0, term u64 |
- * | AppendRequest | flags u8 (1 clock), u8 0, count u32, u64s: term, previous, committed, round, [clock]; entries |
+ * | AppendRequest | flags u16, count u32, u64s: term, previous, committed, round, [clock]; entries |
  * | AppendReply | flags u8 (1 matched), u8 0, term u64, index u64, hint term u64, hint index u64, round u64 |
  * | TimeoutNow | u16 0, term u64 |
  * | LinkReport, LeavingReply | u16 0, JSON of the message |
@@ -26,7 +26,8 @@
  *
  * A snapshot is named by its last term u64, last index u64, bytes u64 and checksum u32.
  *
- * An entry of an append is the length of its record as u32, and the record.
+ * The flags of an append are 1 for the clock, plus twice its limit of silence. An entry of an append is the length of
+ * its record as u32, and the record.
  *
  * One message has one encoding: what decodes encodes to the same bytes again.
  */
@@ -238,10 +239,9 @@ const putSnapshotId = (bytes: Uint8Array, at: number, { bytes: size, checksum, l
   putU32(bytes, putU64(bytes, putLogId(bytes, at, last), size), checksum)
 
 const encodeAppend = (append: AppendRequest): Uint8Array => {
-  const { clock, entries } = append
+  const { clock, entries, silenceLimitMs = 0 } = append
   const bytes = allocate(encodedSize(append))
-  bytes[2] = clock === undefined ? 0 : appendHasClock
-  bytes[3] = 0
+  putU16(bytes, 2, (clock === undefined ? 0 : appendHasClock) + 2 * silenceLimitMs)
   putU32(bytes, 4, entries.length)
   putU64(bytes, 8, append.term)
   let at = putLogId(bytes, 16, append.previous)

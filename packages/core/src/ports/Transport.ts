@@ -112,6 +112,12 @@ export interface OpenTransport {
    */
   readonly isStarved?: ((id: NodeId) => boolean) | undefined
   /**
+   * The milliseconds since the last byte from a peer was read; infinite without a link. Parts of a message count, so
+   * that a saturated link is not silent. This operation is optional. Without it, a frozen leader is replaced only after
+   * the election timeout.
+   */
+  readonly silentMs?: ((id: NodeId) => number) | undefined
+  /**
    * Sends a request to a node of which only the address is known, and waits for its answer. Its key must be trusted.
    * Fails with `NoLeader` if the node cannot be reached in time; the message says why, and which key to authorise on
    * which node.

@@ -5,6 +5,7 @@
  *     the owner …            Raft's leader        another voter
  *     serves                 asks it to resign    forwards to it
  *     is stalled             claims after 1 s     leaves it when that claim is announced
+ *     led, and is silent     claims at once       leaves it when that claim is announced
  *     has resigned           claims at once       claims after `vacantMs`
  *     cannot be reached      claims at once       claims after `unreachableMs`
  *
@@ -124,9 +125,10 @@ export class Succession {
 
   /** Below level 2, leaving an owner would close the connections that have a write in progress, so a leader waits. */
   #askToResign(status: Status): void {
-    const [{ health, storesReplies }, remote] = [this.#parts, this.#remoteOwner]
+    const [{ findInstantReads, health, storesReplies }, remote] = [this.#parts, this.#remoteOwner]
     this.#forwarder.post({ _tag: "Resign" })
     if (remote === null || !storesReplies()) return
+    if (findInstantReads()?.isSilentPredecessor(remote.id) === true) remote.isStalled.openUnsafe()
     if (remote.progress.check(status, remote.id, health.poll(remote.id)?.applied)) remote.isStalled.openUnsafe()
   }
 
@@ -194,7 +196,7 @@ export class Succession {
     const awaitStall = Effect.flatMap(isStalled.await, () => {
       this.#stalledOwner = id
       return Effect.logWarning(
-        `${id} owns the Redis keys, but has made no progress for a second, so this node takes them`
+        `${id} owns the Redis keys, but has made no progress, so this node takes them`
       )
     })
     const leave = Effect.as(Effect.raceFirst(awaitStall, this.#parts.claims.awaitDeposition(id)), true)

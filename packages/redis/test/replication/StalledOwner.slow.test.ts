@@ -54,6 +54,17 @@ it.for([3, 5])("a stall that begins during a checkpoint costs %i replicas no ele
   assert.notInclude(readOwners(cluster), owner)
 })
 
+// fails-with: waits-for-a-silent-predecessor
+it.for([1, 2, 3, 4])("seed %i: a frozen owner that was the leader holds up no client for 0.7 s (I262)", (seed) => {
+  const { cluster, other, owner, sim, third } = beginCluster({ seed, settings })
+  cluster.lanes.silenceMs = 1000
+  count(cluster, sim.ids, 1000 + 70 * seed)
+  sim.pause(owner)
+  assert.isBelow(count(cluster, [other, third], 2000), 700)
+  sim.resume(owner)
+  assert.isBelow(count(cluster, sim.ids, 2000), 2000)
+})
+
 it("an idle owner that cannot store its resignation holds up no client either (I208)", () => {
   const { cluster, other, owner, sim } = beginCluster({ settings })
   count(cluster, sim.ids, 300)

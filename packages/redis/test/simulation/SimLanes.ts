@@ -13,13 +13,14 @@ interface Process {
 }
 
 const checkMs = 50
-const silenceMs = 300
 /** The kind of the frame that ends a packet. */
 const lastPart = 3
 
 export class SimLanes {
   /** The mean delay of a frame, in milliseconds. */
   delayMs = 1
+  /** A lane closes after this much silence. A real one takes an election timeout. */
+  silenceMs = 300
   /** The packets between replicas and owners on other nodes. */
   packets = 0
   /** The nodes that get no frames, while those that they send arrive. */
@@ -53,7 +54,7 @@ export class SimLanes {
     const { world } = this.#cluster
     for (const lane of this.#open.values()) {
       if (this.#works(lane.ends)) lane.heardAt = world.now
-      else if (world.now - lane.heardAt > silenceMs || lane.ends.some(({ host }) => host.isDead)) lane.close()
+      else if (world.now - lane.heardAt > this.silenceMs || lane.ends.some(({ host }) => host.isDead)) lane.close()
     }
     for (const one of this.#processes.values()) {
       for (const other of this.#processes.values()) {

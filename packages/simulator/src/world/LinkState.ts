@@ -16,6 +16,8 @@ export interface LinkState {
   readonly lastArrival: Record<ReturnType<typeof laneOf>, number>
   /** Time at which the last message has left the link. All lanes share its bandwidth. */
   passedAt: number
+  /** The same for the last message that took long to pass. Its bytes arrive meanwhile. */
+  saturatedUntil: number
 }
 
 export const makeLinkState = (): LinkState => ({
@@ -26,5 +28,6 @@ export const makeLinkState = (): LinkState => ({
   bytesPerMs: null,
   bytesInFlight: 0,
   lastArrival: { raft: 0, control: 0, bulk: 0 },
-  passedAt: 0
+  passedAt: 0,
+  saturatedUntil: 0
 })

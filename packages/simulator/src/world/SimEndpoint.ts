@@ -25,6 +25,7 @@ import {
 import { Effect, type Scope } from "effect"
 import { ClosedLinks } from "./ClosedLinks.ts"
 import { readProgramLevel } from "./Levels.ts"
+import { SilentLinks } from "./SilentLinks.ts"
 import type { SimHost } from "./SimHost.ts"
 import type { SimNetwork } from "./SimNetwork.ts"
 import { StarvedPeers } from "./StarvedPeers.ts"
@@ -77,6 +78,7 @@ class OpenEndpoint implements Endpoint {
   private nextCall: number
   private readonly sent = new Map<NodeId, number>()
   private readonly received = new Map<NodeId, number>()
+  private readonly heardAt = new Map<NodeId, number>()
   private readonly dropped = new Map<NodeId, number>()
 
   constructor(
@@ -114,6 +116,7 @@ class OpenEndpoint implements Endpoint {
     const isAnswer = message._tag === "AdminReply" && this.calls.has(message.id)
     if (!isAnswer && !maySay(judgePeer(this.own, this.membership, peer), peer, message)) return
     count(this.received, envelope.from, 1)
+    this.heardAt.set(from, this.network.world.now)
     if (message._tag === "AdminReply" && message.id >= firstCallId) {
       this.calls.get(message.id)?.(message.result)
       return
@@ -165,6 +168,7 @@ class OpenEndpoint implements Endpoint {
       features: (id) => this.network.featuresBetween(this.identity.nodeId, id),
       level: (id) => readProgramLevel({ network: this.network }, id),
       isStarved: (id) => starvedPeers.isStarved(this, id),
+      silentMs: (id) => SilentLinks.of({ network: this.network }).measure(this, id, this.heardAt.get(id) ?? 0),
       call: (address, command, remainingMs) => this.call(address, command, remainingMs)
     }
   }

@@ -31,6 +31,7 @@ import {
   type PacketFate
 } from "./NetworkFaults.ts"
 import type { Prng } from "./Prng.ts"
+import { SilentLinks } from "./SilentLinks.ts"
 import { type Endpoint, openEndpoint, publicKeyOf, type Speaker } from "./SimEndpoint.ts"
 import type { SimHost } from "./SimHost.ts"
 import type { SimWorld } from "./SimWorld.ts"
@@ -85,6 +86,7 @@ export class SimNetwork {
     this.observer = observer
     this.random = world.random.fork("network")
     ClosedLinks.attach(this, this.endpoints, (from, to) => this.link(from, to))
+    SilentLinks.attach(this, (from, to) => this.link(from, to))
     StarvedPeers.attach(this, this.endpoints, (from, to) => this.link(from, to))
   }
 
@@ -292,6 +294,7 @@ export class SimNetwork {
     if (link.passedAt > this.world.now) this.counts.queued++
     link.passedAt = Math.max(this.world.now, link.passedAt) +
       packet.bytes.length / (link.bytesPerMs ?? faults.bytesPerMs)
+    if (link.passedAt > this.world.now + 1) link.saturatedUntil = link.passedAt
     let arrival = link.passedAt + delay
     if (!faults.reorders) arrival = Math.max(arrival, link.lastArrival[lane])
     else if (arrival < link.lastArrival[lane]) this.counts.reordered++

@@ -198,13 +198,9 @@ export class Links {
     })).sort((left, right) => left.id < right.id ? -1 : 1)
   }
 
-  features(id: NodeId): number | null {
-    return this.peers.get(id)?.features ?? null
-  }
-
-  level(id: NodeId): number | null {
-    return this.peers.get(id)?.level ?? null
-  }
+  readonly features = (id: NodeId): number | null => this.peers.get(id)?.features ?? null
+  readonly level = (id: NodeId): number | null => this.peers.get(id)?.level ?? null
+  readonly silentMs = (id: NodeId): number => performance.now() - (this.peers.get(id)?.link?.heardAt ?? -Infinity)
 
   /** Registers an authenticated connection. Checks its key again, which may have been revoked in the meantime. */
   adopt(connection: PeerConnection): void {

@@ -63,6 +63,8 @@ export class PeerConnection {
   readonly dialled: boolean
   readonly pings = new Pings()
   readonly startedAt = performance.now()
+  /** When the last bytes were read, by `performance.now`. */
+  heardAt = performance.now()
   /** True once the peer's hello has arrived on every required lane. */
   established = false
   closed = false
@@ -93,7 +95,7 @@ export class PeerConnection {
       bulk: this.makeLane("bulk"),
       service: this.makeLane("service")
     }
-    emitAtOnce(end.socket)
+    emitAtOnce(end.socket, () => this.heardAt = performance.now())
     end.socket.once("close", () => this.fail("the connection was lost"))
   }
 

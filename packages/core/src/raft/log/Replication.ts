@@ -326,7 +326,8 @@ export class Replication {
     if (previousTerm === undefined) throw new Error(`the log has no entry ${previous} that ${id} needs`)
     // A new round costs a reply of its own, so one that a quorum has answered waits for the next heartbeat.
     const isSettled = !this.releases && progress.watched !== null && this.recipients.confirmedRound === this.round
-    const append = this.appendOf(previous, previousTerm, isSettled ? progress.roundTime.sent : this.round, entries)
+    const round = isSettled ? progress.roundTime.sent : this.round
+    const append = this.appendOf(previous, previousTerm, round, entries, progress.silenceLimitMs)
     const sent = this.node.send(id, append, { term, votedFor: this.node.id, index: 0 as LogIndex })
     if (sent) progress.told = commit
     if (sent) progress.roundTime.noteSent(append.round, this.node.now)
@@ -337,17 +338,21 @@ export class Replication {
     index: LogIndex,
     previousTerm: Term,
     round: number,
-    entries: ReadonlyArray<LogEntry>
+    entries: ReadonlyArray<LogEntry>,
+    silenceLimitMs: number
   ): AppendRequest {
     const { clock, last } = this
     const { commit, term } = this.node
     // These entries are contiguous and come from one log, so equal ends mean equal entries.
     if (
       last !== null && last.previous.index === index && last.term === term && last.committed === commit &&
-      last.round === round && last.entries.length === entries.length && last.entries.at(-1) === entries.at(-1)
+      last.round === round && last.entries.length === entries.length && last.entries.at(-1) === entries.at(-1) &&
+      (last.silenceLimitMs ?? 0) === silenceLimitMs
     ) return last
     const previous = { term: previousTerm, index }
-    this.last = { _tag: "AppendRequest", term, previous, committed: commit, round, entries }
+    this.last = silenceLimitMs === 0
+      ? { _tag: "AppendRequest", term, previous, committed: commit, round, entries }
+      : { _tag: "AppendRequest", term, previous, committed: commit, round, entries, silenceLimitMs }
     if (clock !== undefined) this.last = { ...this.last, clock }
     return this.last
   }

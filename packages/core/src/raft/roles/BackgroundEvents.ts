@@ -6,7 +6,7 @@ import type { NodeState } from "./NodeState.ts"
 
 type BackgroundEvent =
   | SnapshotEvent
-  | Extract<NodeMessage, { readonly _tag: "LinkClosed" | "LinkOpened" | "EarlyElectionDue" }>
+  | Extract<NodeMessage, { readonly _tag: "LinkClosed" | "LinkOpened" | "EarlyElectionDue" | "SilenceDue" }>
   | Extract<NodeMessage, { readonly _tag: "GoOn" | "SpaceChanged" | "CampaignPermitted" | "ComparisonEnded" }>
 
 export const takeBackgroundEvent = (node: NodeState, event: BackgroundEvent): void => {
@@ -20,6 +20,8 @@ export const takeBackgroundEvent = (node: NodeState, event: BackgroundEvent): vo
       return
     case "EarlyElectionDue":
       return node.earlyElection.campaignIfDue()
+    case "SilenceDue":
+      return node.role === "Follower" ? node.suspicion.suspectIfDue() : undefined
     case "CampaignPermitted":
       node.parts.permit!.mayCampaign = event.isPermitted
       return

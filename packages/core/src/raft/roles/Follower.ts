@@ -201,6 +201,7 @@ export class Follower implements RoleBehaviour {
     if (request.round >= this.round) {
       this.round = request.round
       node.election.heardLeader()
+      node.suspicion.limitMs = request.silenceLimitMs ?? 0
     }
     node.heardCommit(request.committed)
     if (request.clock !== undefined) this.storeClock.hear({ term: request.term, ms: request.clock }, node.now)

@@ -22,6 +22,7 @@ import { Reporting } from "../membership/Reporting.ts"
 import { LeaderReads } from "../reads/LeaderReads.ts"
 import { ClusterSpace } from "../space/ClusterSpace.ts"
 import { BeatPace } from "../timing/BeatPace.ts"
+import { SilenceLimit } from "../timing/SilenceLimit.ts"
 import { peerRequest, takeAnswer } from "../writes/ForwardedRequests.ts"
 import { admitForwarded, refuseShed } from "../writes/Forwarding.ts"
 import { answerInquiry } from "../writes/LateAnswers.ts"
@@ -63,6 +64,7 @@ export class Leader implements Leadership, RoleBehaviour {
   private readonly leases: LeaseKeeper
   private readonly traces: WriteTraces
   private readonly beatPace: BeatPace
+  private readonly silence: SilenceLimit
 
   constructor(node: NodeState, storeClock: StoreClock, traces: WriteTraces, readForPeer: ReadForPeer) {
     this.node = node
@@ -72,6 +74,7 @@ export class Leader implements Leadership, RoleBehaviour {
     node.reportedClocks.clear()
     this.replication = new Replication(node, readForPeer)
     this.beatPace = new BeatPace(node, this.replication)
+    this.silence = new SilenceLimit(node, this.replication)
     this.changes = new MembershipChanges(node, this.replication, (membership) => this.configure(membership))
     this.departures = this.changes.departures
     this.transfer = new LeadershipTransfer(node, this.replication)
@@ -106,9 +109,11 @@ export class Leader implements Leadership, RoleBehaviour {
       case "HeartbeatDue":
         return this.beat(message.skippedMs ?? 0)
       case "Propose":
+        this.silence.noteCall(node.now)
         node.writes.admit(message.write)
         return this.proposals.propose(message.write)
       case "Read":
+        this.silence.noteCall(node.now)
         return this.reads.take(message.read)
       case "Administer":
         return this.administer(message)
@@ -216,6 +221,8 @@ export class Leader implements Leadership, RoleBehaviour {
     if (term !== null) {
       node.raiseTerm(term)
       if (message._tag === "AppendReply") node.earlyElection.deposed()
+      const hasRival = message._tag === "AppendReply" && !this.transfer.isUnderWay
+      if (hasRival && this.silence.mayBeSuspected) node.suspicion.deposed()
       return node.turn.become("Follower", { redelivers: true })
     }
     switch (message._tag) {
@@ -246,10 +253,12 @@ export class Leader implements Leadership, RoleBehaviour {
         if (message.term === node.term) this.digestCheck.receive(from, message)
         return
       case "ForwardRequest":
+        this.silence.noteCall(node.now)
         return this.proposals.takeForwarded(admitForwarded(node, this.traces, from, message))
       case "ForwardInquiry":
         return answerInquiry(node, from, message)
       case "ReadIndexRequest":
+        this.silence.noteCall(node.now)
         return this.reads.ask(from, message, this.log.isSettled && !this.leases.holdsCalls)
       case "AdminRequest":
         return this.administer(peerRequest(node, envelope, message))
@@ -301,6 +310,7 @@ export class Leader implements Leadership, RoleBehaviour {
     node.heardCommit(node.commit)
     this.replication.beat()
     this.beatPace.beat()
+    this.silence.beat()
     this.leases.beat()
     this.changes.tick(this.mayChange)
     if (this.transfer.tick()) this.proposals.takeParked()
@@ -332,7 +342,7 @@ export class Leader implements Leadership, RoleBehaviour {
 
   maySkipBeat(now: number): boolean {
     const isChanging = this.transfer.isUnderWay || this.changes.size > 0 || this.departures.closing.length > 0
-    return !isChanging && this.beatPace.maySkip(now) && !this.leases.needsBeat(now)
+    return !isChanging && this.silence.allowsSkip(now) && this.beatPace.maySkip(now) && !this.leases.needsBeat(now)
   }
 
   hasTold(id: NodeId, index: LogIndex): boolean {
@@ -340,6 +350,7 @@ export class Leader implements Leadership, RoleBehaviour {
   }
 
   isConfirmedBy(witness: Witness | undefined, now: number): boolean {
+    this.silence.noteCall(now)
     return this.log.isSettled && !this.leases.holdsCalls && this.reads.isConfirmedBy(witness, now)
   }
 

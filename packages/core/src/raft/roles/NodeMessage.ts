@@ -51,6 +51,8 @@ export type NodeMessage =
   | { readonly _tag: "LinkOpened"; readonly peer: NodeId }
   /** The pause after a closed link has passed, unless it was changed meanwhile. */
   | { readonly _tag: "EarlyElectionDue" }
+  /** The leader has been silent for longer than it has allowed, unless it was heard meanwhile. */
+  | { readonly _tag: "SilenceDue" }
   /** `skippedMs` is the time of the heartbeats that were skipped since the last one. */
   | { readonly _tag: "HeartbeatDue"; readonly skippedMs?: number }
   /** The voters that were asked have not answered in time, so the others must be asked too. */

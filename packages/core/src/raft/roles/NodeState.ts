@@ -40,6 +40,7 @@ import type { SnapshotTasks } from "../snapshots/SnapshotTasks.ts"
 import { type DiskSpace, OwnSpace, unmeasured } from "../space/OwnSpace.ts"
 import type { CpuShortage } from "../timing/CpuShortage.ts"
 import { EarlyElection } from "../timing/EarlyElection.ts"
+import { Suspicion } from "../timing/Suspicion.ts"
 import { ForwardFilter } from "../writes/ForwardFilter.ts"
 import { MemberSession } from "../writes/MemberSession.ts"
 import { PendingWrites } from "../writes/PendingWrites.ts"
@@ -154,6 +155,7 @@ export class NodeState {
   readonly receiving: SnapshotReceiving
   readonly election: ElectionTimeout
   readonly earlyElection = new EarlyElection(this)
+  readonly suspicion: Suspicion = new Suspicion(this)
   readonly view: NodeView
   private readonly listener: RaftListener
   /** Starts at a random number, so that a late reply to an earlier run of the process matches no request. */

@@ -10,6 +10,7 @@ import type { NodeId } from "../../domain/Identity.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { LogStore } from "../../ports/LogStore.ts"
 import { warnOfSlowdowns } from "../catchup/SlowdownWarning.ts"
+import { suspicionTimer } from "../timing/Suspicion.ts"
 import { Candidate } from "./Candidate.ts"
 import type { Leader, ReadForPeer } from "./Leader.ts"
 import type { NodeMessage } from "./NodeMessage.ts"
@@ -54,6 +55,7 @@ const follow = Effect.fnUntraced(function*(
 ): Effect.fn.Return<void, never, Scope.Scope> {
   yield* Effect.forkScoped(electionTimer(node))
   yield* Effect.forkScoped(earlyElectionTimer(node))
+  yield* Effect.forkScoped(suspicionTimer(node))
   yield* pump(node, inbox, node.clusterId === null ? new Outsider(node) : roles.follow())
 })
 

@@ -66,6 +66,8 @@ export class Progress {
   watched: ReadonlyArray<KeyInterval> | null = null
   /** An append for it waits for the next heartbeat (`Deferral.ts`). */
   isDeferred = false
+  /** The limit of silence that its appends name; 0 for none (`timing/SilenceLimit.ts`). */
+  silenceLimitMs = 0
   readonly entryTime: AnswerTime = new AnswerTime()
   readonly roundTime: AnswerTime = new AnswerTime()
   /** The bytes of entries and snapshots that it has acknowledged to this leader. */

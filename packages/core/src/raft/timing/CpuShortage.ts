@@ -35,6 +35,11 @@ export class CpuShortage {
     return this.score >= scores.starved
   }
 
+  /** The longest recent delay of a timer, in milliseconds. It fades with each further timer. */
+  get longestDelayMs(): number {
+    return this.delayMs
+  }
+
   /** The milliseconds to add to a timeout. */
   get graceMs(): number {
     return this.isStarved ? Math.min(maxTimeouts * this.electionTimeout, delayFactor * this.delayMs) : 0

@@ -1,7 +1,7 @@
 /**
- * Campaigns before the election timeout, because the link to the leader has closed (decision 0037). The leader may
- * still be alive, so these campaigns begin with pre-votes, and the usual timeout runs on beside them. All times are
- * milliseconds of the monotonic clock.
+ * Campaigns before the election timeout, because the link to the leader has closed or is silent (decision 0037). The
+ * leader may still be alive, so these campaigns begin with pre-votes, and the usual timeout runs on beside them. All
+ * times are milliseconds of the monotonic clock.
  *
  * Invariant (I198): no campaign is due while this node withholds its vote, since a candidate votes for itself.
  */
@@ -30,7 +30,12 @@ export class EarlyElection {
     const { node } = this
     this.linkClosedAt = node.now
     if (peer !== node.leader || peer === node.id) return
-    node.setLeader(null)
+    this.forgetLeader()
+  }
+
+  /** From now on, this node grants votes, and soon asks for some. */
+  forgetLeader(): void {
+    this.node.setLeader(null)
     this.begin()
   }
 

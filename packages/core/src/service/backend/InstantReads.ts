@@ -17,10 +17,13 @@ export interface InstantReads {
    * Undefined if the key is absent, or if only a round of contact could tell.
    */
   readonly readRevision: (key: string, witness?: Witness) => number | undefined
+  /** True if this node leads because that leader has fallen silent, and has not heard from it since. */
+  readonly isSilentPredecessor: (id: string) => boolean
 }
 
 export const makeInstantReads = ({ clock, state }: RaftNode, get: DirectCalls["get"]): InstantReads => ({
   readTermUnder: (leader) => state.leader === leader && leader !== state.id ? state.term : undefined,
+  isSilentPredecessor: (id) => state.leadership !== null && state.suspicion.isStillSilent(id, monotonicMs(clock)),
   readRevision: (key, witness) => {
     const { commit, leadership, machine, turn } = state
     if (leadership === null || turn.next !== null || machine.applied !== commit || machine.isReplacing) return undefined

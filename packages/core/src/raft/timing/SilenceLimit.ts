@@ -1,0 +1,92 @@
+/**
+ * Chooses after how much silence a leader may be suspected (decision 0037). Its appends tell the followers, which then
+ * treat such a silence like a closed link (`Suspicion.ts`). All times are milliseconds of the monotonic clock.
+ *
+ * Invariant (I262): the limit covers the time until the next heartbeat, so a leader that has named a short one skips
+ * none. It names no limit whenever a needless election is likely or costly.
+ */
+import { levelOf, voterIds } from "../../domain/Membership.ts"
+import { maxSilenceLimitMs } from "../../domain/PeerMessage.ts"
+import type { Replication } from "../log/Replication.ts"
+import { mayLackLevel } from "../membership/OlderPeers.ts"
+import type { NodeState } from "../roles/NodeState.ts"
+import { majority } from "../rules/Quorum.ts"
+
+/** Below this level, each new leader would lengthen all leases (`leases/LeaseMarking.ts`). */
+const leastLevel = 5
+/** A leader allows for a pause of its own: this share of the election timeout, and at least one long GC, … */
+const pause = { share: 0.22, leastMs: 100 }
+/** … or this many times its longest recent one. The same factor applies to round trips. */
+const margin = 2
+
+export class SilenceLimit {
+  private readonly node: NodeState
+  private readonly replication: Pick<Replication, "progress">
+  /** What the last heartbeat has named; 0 for none. */
+  private limitMs = 0
+  /** True if that limit leaves no room for skipping a heartbeat. */
+  private isShort = false
+  private calledAt = Number.NEGATIVE_INFINITY
+  private namedUntil = Number.NEGATIVE_INFINITY
+
+  constructor(node: NodeState, replication: Pick<Replication, "progress">) {
+    this.node = node
+    this.replication = replication
+  }
+
+  /** A caller has read or written. */
+  noteCall(now: number): void {
+    this.calledAt = now
+  }
+
+  /** It may be called between turns. */
+  allowsSkip(now: number): boolean {
+    return this.limitMs === 0 || (!this.isShort && !this.hasCalls(now))
+  }
+
+  /** True if followers may have acted on a limit. A pause may have made this leader withdraw it since. */
+  get mayBeSuspected(): boolean {
+    return this.limitMs > 0 || this.node.now < this.namedUntil
+  }
+
+  /** Called with every heartbeat, before it is sent. */
+  beat(): void {
+    const { node, node: { now, parts } } = this
+    if (this.limitMs > 0) this.namedUntil = now + parts.electionTimeout
+    this.isShort = this.hasCalls(now) || parts.quietHeartbeat < 2 * parts.heartbeat
+    const ms = this.mayName ? Math.ceil(this.findLimit()) : Infinity
+    this.limitMs = ms < Math.min(parts.electionTimeout, maxSilenceLimitMs) ? ms : 0
+    for (const [id, progress] of this.replication.progress) {
+      progress.silenceLimitMs = this.limitMs === 0 || mayLackLevel(node, id) ? 0 : this.limitMs
+    }
+  }
+
+  private hasCalls(now: number): boolean {
+    return now - this.calledAt < this.node.parts.quietHeartbeat
+  }
+
+  private get mayName(): boolean {
+    const { diskSpeed, machine, parts, suspicion } = this.node
+    if (levelOf(machine.membership) < leastLevel || parts.clockDrift !== null) return false
+    if (parts.cpu.isStarved || diskSpeed.isWritingBulk || suspicion.isRecent) return false
+    return ![...this.replication.progress.values()].some(this.getsSnapshot)
+  }
+
+  private readonly getsSnapshot = ({ contactAt, state }: { contactAt: number; state: string }): boolean =>
+    state === "Snapshot" && this.node.now - contactAt < this.node.parts.electionTimeout
+
+  private findLimit(): number {
+    const { cpu, electionTimeout, heartbeat, quietHeartbeat } = this.node.parts
+    const pauseMs = Math.max(pause.leastMs, pause.share * electionTimeout, margin * cpu.longestDelayMs)
+    return heartbeat + (this.isShort ? 0 : quietHeartbeat) + pauseMs + margin * this.findRoundTrip()
+  }
+
+  /** That of the fastest quorum without this node. It is infinite with two voters, since one cannot elect a leader. */
+  private findRoundTrip(): number {
+    const { id: own, membership, now } = this.node
+    const voters = voterIds(membership)
+    const times = voters.filter((id) => id !== own)
+      .map((id) => this.replication.progress.get(id)?.roundTime.estimate(now) ?? Infinity)
+    return times.sort((a, b) => a - b)[majority(voters.length) - 1] ?? Infinity
+  }
+}

@@ -59,7 +59,8 @@ export class CalmPhase<App> {
     const { cluster, options } = this
     const { electionTimeoutMs, equalWithinMs, heartbeatMs, lost, slowestRate } = options
     // A leader's limit of silence allows for its heartbeat, but not for followers whose clocks run twice as fast.
-    if (options.fastestRate > 2 * slowestRate) {
+    const rates = [...cluster.nodes.values()].flatMap(({ host }) => host?.rate ?? [])
+    if (rates.some((fast) => rates.some((slow) => fast > 2 * slow))) {
       SilentLinks.of(cluster).isReported = false
       cluster.run(electionTimeoutMs / slowestRate)
     }

@@ -329,9 +329,11 @@ export class Replication {
     const round = isSettled ? progress.roundTime.sent : this.round
     const append = this.appendOf(previous, previousTerm, round, entries, progress.silenceLimitMs)
     const sent = this.node.send(id, append, { term, votedFor: this.node.id, index: 0 as LogIndex })
-    if (sent) progress.told = commit
-    if (sent) progress.roundTime.noteSent(append.round, this.node.now)
-    return sent
+    if (!sent) return false
+    progress.told = commit
+    progress.sentAt = this.node.now
+    progress.roundTime.noteSent(append.round, this.node.now)
+    return true
   }
 
   private appendOf(

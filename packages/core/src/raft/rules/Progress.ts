@@ -68,6 +68,8 @@ export class Progress {
   isDeferred = false
   /** The limit of silence that its appends name; 0 for none (`timing/SilenceLimit.ts`). */
   silenceLimitMs = 0
+  /** When its last append went out. */
+  sentAt = Number.NEGATIVE_INFINITY
   readonly entryTime: AnswerTime = new AnswerTime()
   readonly roundTime: AnswerTime = new AnswerTime()
   /** The bytes of entries and snapshots that it has acknowledged to this leader. */

@@ -106,6 +106,30 @@ describe.each([3, 5])("a leader of %i", (nodes) => {
     assert.isEmpty(packets.filter(({ message }) => message._tag === "VoteRequest"))
   })
 
+  // fails-with: skips-beats-for-a-spared-voter
+  it("is not suspected by the voters that its calls do not need", () => {
+    const cluster = start({ nodes })
+    const leader = cluster.leader()!
+    keepCalling(cluster, leader, get("x"), 10)
+    const packets = record(cluster)
+    for (let i = 0; i < 3; i++) {
+      cluster.run(11 * T + 100 * i + 50)
+      stall(cluster, leader, 160)
+    }
+    cluster.run(T)
+    assert.isEmpty(packets.filter(({ message }) => message._tag === "VoteRequest"))
+  })
+
+  it.each(["idle", "under calls"])("stays on links that lose a fifth of their packets, %s", (load) => {
+    for (const seed of seeds) {
+      const cluster = start({ nodes, seed })
+      if (load !== "idle") keepCalling(cluster, followersOf(cluster)[0], get("x"), 200)
+      const random = cluster.world.random.fork("loss")
+      record(cluster, () => random.chance(0.2))
+      assert.strictEqual(countElections(cluster, () => cluster.run(120 * T)), 0)
+    }
+  })
+
   // fails-with: suspects-before-reading-its-sockets
   it("stays although one voter cannot hear it, and another one stalls again and again", () => {
     const cluster = start({ nodes })
@@ -114,7 +138,8 @@ describe.each([3, 5])("a leader of %i", (nodes) => {
     cluster.partition([leader], [deaf])
     const packets = record(cluster)
     const elections = countElections(cluster, () => {
-      for (let i = 0; i < 20; i++, cluster.run(3 * T)) {
+      // The leader allows for a late answer until it has forgotten it.
+      for (let i = 0; i < 20; i++, cluster.run(11 * T)) {
         // After its pause, a process reads the leader's socket a moment later than its timers fire.
         cluster.network.clog(leader, stalling, 305 + 20 * i)
         stall(cluster, stalling, 300 + 20 * i)

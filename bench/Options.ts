@@ -70,7 +70,7 @@ export const help = `npm run bench -- [NAME,…] [options]     without a name, a
   --install        first install wrk, etcd, Go, Redis and valgrind (needs Debian and root); an etcd earlier on the PATH is still preferred
   --against COMMIT the commit, released version or packed .tgz file to compare with; ordinary (default 0.4.0),
                    redis (default 0.6.0), and meter, which also takes a .json file that it has saved;
-                   overload measures it instead of this checkout
+                   failover takes a commit or version; overload measures it instead of this checkout
   --packed FILE    ordinary, redis, meter, overload: a packed distkv to measure, instead of this checkout;
                    here and in --against, overload also takes a folder in which distkv is installed
   --no-thread      redis: embedded nodes run on their service's main thread

@@ -1,10 +1,15 @@
 /** The clients whose writes show when a cluster serves again. */
+import { shareKeys } from "@distkv/harness"
+import { Keys } from "@distkv/transport-ssh"
+import { Effect } from "effect"
 import { once } from "node:events"
+import { mkdirSync } from "node:fs"
 import { createConnection } from "node:net"
 import { createInterface } from "node:readline"
+import type { Servers } from "../clusters/Servers.ts"
 
 export interface Writer {
-  readonly name: "client" | "redis" | "etcd"
+  readonly name: "client" | "embedded" | "http" | "redis" | "etcd"
   /** Resolves once the write is acknowledged. Calls may overlap. */
   readonly write: (key: string) => Promise<unknown>
   readonly close: () => Promise<void> | void
@@ -29,13 +34,33 @@ export const connectRedis = async (port: number): Promise<Writer> => {
   return { name: "redis", write, close: () => void socket.destroy() }
 }
 
-export const connectEtcd = (endpoint: string): Writer => {
+const connectOverHttp = (name: Writer["name"], makeRequest: (key: string) => [string, RequestInit]): Writer => {
   const closing = new AbortController()
   const write = async (key: string): Promise<void> => {
-    const body = JSON.stringify({ key: btoa(key), value: btoa("1") })
-    const response = await fetch(`http://${endpoint}/v3/kv/put`, { method: "POST", body, signal: closing.signal })
+    const [url, init] = makeRequest(key)
+    const response = await fetch(url, { ...init, signal: closing.signal })
     const text = await response.text()
     if (!response.ok) throw new Error(`put got ${text}`)
   }
-  return { name: "etcd", write, close: () => closing.abort() }
+  return { name, write, close: () => closing.abort() }
+}
+
+export const connectHttp = (endpoint: string): Writer =>
+  connectOverHttp("http", (key) => [`http://${endpoint}/v1/kv/${key}`, { method: "PUT", body: "1" }])
+
+export const connectEtcd = (endpoint: string): Writer =>
+  connectOverHttp("etcd", (key) => {
+    const body = JSON.stringify({ key: btoa(key), value: btoa("1") })
+    return [`http://${endpoint}/v3/kv/put`, { method: "POST", body }]
+  })
+
+/** A node in this process. It has no vote, since it must never be the leader that fails. */
+export const embedNode = async (dataDir: string, cluster: Servers): Promise<Writer> => {
+  const { open } = await import("@distkv/promises")
+  mkdirSync(dataDir)
+  await Effect.runPromise(Keys.init(dataDir))
+  shareKeys([...cluster.folders(), dataDir])
+  const join = cluster.peerPorts().map((port) => `127.0.0.1:${port}`)
+  const kv = await open({ dataDir, join, raft: { host: "127.0.0.1", port: 0 }, voter: false, logLevel: "error" })
+  return { name: "embedded", write: (key) => kv.set(key, "1"), close: () => kv.close() }
 }

@@ -105,6 +105,8 @@ const pauseTargets = [
   ["killed", "kill", "client", 0.15],
   ["killed", "kill", "redis", 0.2],
   ["frozen", "freeze", "client", 0.4],
+  ["frozen", "freeze", "embedded", 0.4],
+  ["frozen", "freeze", "http", 0.4],
   ["frozen", "freeze", "redis", 0.6]
 ] as const
 

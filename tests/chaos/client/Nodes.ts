@@ -18,6 +18,8 @@ export interface ClusterNode {
   readonly raft: string
   /** The command that stands for `distkv`. */
   program: Command
+  /** Its program takes messages. */
+  hasIpc?: boolean
   child?: ChildProcess
 }
 
@@ -27,6 +29,8 @@ export interface NodesOptions {
   readonly isOnLoopback?: boolean | undefined
   /** The first node gets a file system of its own. */
   readonly hasSmallDisk?: boolean | undefined
+  /** Tells the nodes of a second cluster from those of the first. Default: "n". */
+  readonly idPrefix?: string | undefined
 }
 
 interface ClusterJson {
@@ -39,10 +43,10 @@ export class Nodes {
   readonly all: ReadonlyArray<ClusterNode>
   private readonly hosts: Hosts
 
-  constructor(directory: string, hosts: Hosts, { hasSmallDisk, isOnLoopback, program }: NodesOptions) {
+  constructor(directory: string, hosts: Hosts, { hasSmallDisk, idPrefix = "n", isOnLoopback, program }: NodesOptions) {
     this.hosts = hosts
     this.all = [0, 1, 2].map((i) => {
-      const id = `n${i + 1}`
+      const id = `${idPrefix}${i + 1}`
       const dataDir = join(directory, id)
       const host = isOnLoopback === true ? undefined : hosts.add(id)
       const [ip, offset] = host === undefined ? ["127.0.0.1", i] : [host.ip, 0]
@@ -71,7 +75,7 @@ export class Nodes {
       program: host === undefined ? program : this.hosts.at(host, "/", program),
       dataDir,
       flags: [...flags, ...host === undefined ? [] : ["--insecure-http"], ...moreFlags],
-      ipc: false
+      ipc: node.hasIpc === true
     })
     node.child = child
     await listening(patienceMs)

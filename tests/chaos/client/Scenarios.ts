@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { patienceMs } from "../replicas/Fleet.ts"
 import { atLeast, atMost } from "../run/Report.ts"
 import type { FaultName } from "./Faults.ts"
+import { blockAllServices, embedNodes, silenceLeaders } from "./Members.ts"
 import type { NodesOptions } from "./Nodes.ts"
 import { routes, type Trial, type TrialSetup } from "./Trial.ts"
 
@@ -15,6 +16,8 @@ export interface Scenario extends Omit<NodesOptions, "program"> {
   readonly release?: string
   /** The nodes run that release instead of the tarball. */
   readonly hasOldNodes?: boolean
+  /** Runs before the nodes start. */
+  readonly prepare?: (trial: Trial, setup: TrialSetup) => void
   /** Runs after the cluster has formed. */
   readonly run: (trial: Trial, setup: TrialSetup) => Promise<void>
 }
@@ -88,6 +91,19 @@ const thread: Scenario = {
   }
 }
 
+const silent: Scenario = {
+  description: "the leader is stopped or cut off, under the client, embedded calls, HTTP and Redis commands",
+  prepare: ({ nodes }, { current }) => embedNodes(nodes, current, "--with-redis"),
+  run: silenceLeaders
+}
+
+const blocked: Scenario = {
+  description: "three services each block their event loop for 500 ms every few seconds, beside three of 0.8.0",
+  release: "0.8.0",
+  prepare: ({ nodes }, { current }) => embedNodes(nodes, current),
+  run: blockAllServices
+}
+
 const oldNodes = (release: string): Scenario => ({
   description: `this client with nodes of ${release}, whose leader is killed and then stopped`,
   release,
@@ -126,6 +142,8 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["slow", slow],
   ["disk", disk],
   ["thread", thread],
+  ["silent", silent],
+  ["blocked", blocked],
   ["nodes-0.2.0", oldNodes("0.2.0")],
   ["client-0.2.0", oldClient("0.2.0")],
   ["nodes-0.1.0", oldNodes("0.1.0")],

@@ -54,6 +54,7 @@ export class Trial {
   readonly figures: Array<Figure> = []
   readonly problems: Array<string> = []
   readonly nodes: Nodes
+  readonly hosts: Hosts
   private readonly setup: TrialSetup
   private readonly stage: Stage
   private readonly loads: Array<Load> = []
@@ -63,6 +64,7 @@ export class Trial {
     const hosts = new Hosts(setup.directory)
     system("ip", "link", "set", "lo", "up")
     this.setup = setup
+    this.hosts = hosts
     this.nodes = new Nodes(setup.directory, hosts, options)
     this.stage = { hosts, nodes: this.nodes, callers: [hosts.addCaller("clients"), hosts.addCaller("nginx")] }
   }
@@ -73,8 +75,14 @@ export class Trial {
     appendFileSync(join(this.setup.directory, "steps.log"), `${new Date().toISOString()} ${text}\n`)
   }
 
+  readonly describeTime = (time: number): string => this.steps.findLast(({ at }) => at <= time)?.text ?? "at the start"
+
   /** Starts a client for each route, and lets them run for a moment. */
-  async startLoads(project: Project, wanted: ReadonlyArray<Route>): Promise<void> {
+  async startLoads(
+    project: Project,
+    wanted: ReadonlyArray<Route>,
+    more: Pick<LoadSetup, "holdsLock"> = {}
+  ): Promise<void> {
     const { callers: [clients, nginx], hosts } = this.stage
     const { directory } = this.setup
     const chosen = wanted.filter((route) => this.setup.routes?.includes(route) ?? true)
@@ -91,7 +99,7 @@ export class Trial {
     const isBasic = this.nodes.all[0]?.host === undefined
     this.note("no fault yet")
     await Promise.all(chosen.map((route, number) => {
-      const load: LoadSetup = { endpoints: endpoints[route], token, number, isBasic }
+      const load: LoadSetup = { endpoints: endpoints[route], token, number, isBasic, ...more }
       const command = [process.execPath, join(project.directory, project.load), JSON.stringify(load)] as const
       const log = join(directory, `client-${route}.log`)
       const child = start(isBasic ? command : hosts.at(clients, project.directory, command), log)
@@ -107,13 +115,14 @@ export class Trial {
     await sleep(3000)
   }
 
-  /** Keeps up a fault, opens a new client during it, and waits until the cluster has recovered. */
-  async inflict(name: FaultName, node: ClusterNode): Promise<void> {
-    if (this.setup.faults?.includes(name) === false) return
+  /** Keeps up a fault, opens a new client during it, and waits until the cluster has recovered. Returns its start. */
+  async inflict(name: FaultName, node: ClusterNode): Promise<number> {
+    if (this.setup.faults?.includes(name) === false) return Date.now()
     const { leader } = await this.nodes.waitUntilWhole()
     const text = `${name} ${node.id} (${node === leader ? "leader" : "follower"})`
     this.note(text)
     const fault: Fault = faults[name]
+    const began = Date.now()
     const endFault = await fault(this.stage, node)
     await sleep(500)
     this.tellLoads("newcomer")
@@ -122,10 +131,11 @@ export class Trial {
     await endFault()
     await this.nodes.waitUntilWhole()
     await sleep(1000)
+    return began
   }
 
-  /** Ends the loads, and judges their records. */
-  async audit(expectations: Expectations = {}): Promise<void> {
+  /** Ends the loads, and judges and returns their records. */
+  async audit(expectations: Expectations = {}): Promise<ReadonlyArray<LoadRecord>> {
     this.tellLoads("finish")
     const all = await Promise.all(this.loads.map(async ({ child, receive, route }) => {
       const record = await receive() as LoadRecord
@@ -137,10 +147,11 @@ export class Trial {
     if (this.loads.some(({ route }) => route === "nginx")) {
       this.figures.push(atLeast("nginx: WebSockets", countUpgrades(this.setup.directory), 1, ""))
     }
+    return all.map(({ record }) => record)
   }
 
   private judge(route: Route, record: LoadRecord, { longestMs, unrepeatable = [] }: Expectations): void {
-    const describeTime = (time: number) => this.steps.findLast(({ at }) => at <= time)?.text ?? "at the start"
+    const { describeTime } = this
     const describe = (call: TimedCall | undefined) =>
       call === undefined ? "" : ` (${call.name}; ${describeTime(call.at + call.ms)})`
     // The wait for a lock has no deadline.

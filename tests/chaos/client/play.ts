@@ -6,5 +6,6 @@ import { Trial, type TrialSetup } from "./Trial.ts"
 await play(scenarios, 10 * 60_000, (scenario, setup: TrialSetup) => {
   const { program } = scenario.hasOldNodes === true ? setup.release! : setup.current
   const trial = new Trial(setup, { ...scenario, program })
+  scenario.prepare?.(trial, setup)
   return { run: () => trial.nodes.form().then(() => scenario.run(trial, setup)), conclude: () => trial }
 })

@@ -11,6 +11,14 @@ export interface LoadSetup {
   readonly number: number
   /** Only `set`, `get` and `delete`, the calls of 0.1.0. */
   readonly isBasic: boolean
+  /** It also holds one lock all the time. */
+  readonly holdsLock?: boolean
+}
+
+/** Begins the load of a service. It blocks its event loop at these times of the wall clock; without any, it counts. */
+export interface MemberRequest {
+  readonly blocksAt: ReadonlyArray<number>
+  readonly blockMs: number
 }
 
 /** `newcomer` opens another client for a few calls. `finish` ends the load, and is answered by a `LoadRecord`. */

@@ -78,6 +78,15 @@ const runLockers = (kv: Kv): Effect.Effect<unknown> => {
   return Effect.all([worker, worker], { concurrency: 2 })
 }
 
+/** Holds a lock whose time to live is shorter than a fault, and takes it again if it was lost. */
+export const runHolder = (kv: Kv): Effect.Effect<void> => {
+  const hold = kv.withLock(`held${setup.number}`, { ttl: "5 seconds" })((_, { guard }) => {
+    const confirm = Effect.filterOrFail(kv.txn({ if: [guard] }), ({ succeeded }) => succeeded, () => "the lock is lost")
+    return repeatStep(200, () => timeCall("guard of the held lock", confirm))
+  })
+  return repeatStep(pauseMs, () => timeCall("lock that is held", hold))
+}
+
 const noteChanges = (watched: Array<number>, revision: number): void => {
   watched.push(revision)
   const at = answeredAt.get(revision)
@@ -98,9 +107,8 @@ export const runAllWorkers = Effect.fnUntraced(function*(kv: Kv) {
   )
   yield* Effect.race(Deferred.await(started), Fiber.join(watch))
   yield* announceStart
-  yield* Effect.all([runBasicWorkers(kv), runTxns(kv), runModifiers(kv), runLeases(kv), runLockers(kv)], {
-    concurrency: "unbounded"
-  })
+  const workers = [runBasicWorkers(kv), runTxns(kv), runModifiers(kv), runLeases(kv), runLockers(kv)]
+  yield* Effect.all(setup.holdsLock === true ? [...workers, runHolder(kv)] : workers, { concurrency: "unbounded" })
   const last = record.written.reduce((highest, revision) => Math.max(highest, revision), 0)
   for (let waited = 0; (watched.at(-1) ?? 0) < last && waited < 15_000; waited += 50) yield* Effect.sleep(50)
   yield* Fiber.interrupt(watch)

@@ -1,11 +1,12 @@
 /** The clients whose writes show when a cluster serves again. */
-import { shareKeys } from "@distkv/harness"
+import { shareKeys, until } from "@distkv/harness"
 import { Keys } from "@distkv/transport-ssh"
 import { Effect } from "effect"
 import { once } from "node:events"
 import { mkdirSync } from "node:fs"
 import { createConnection } from "node:net"
 import { createInterface } from "node:readline"
+import { defaultLimitMs } from "../clusters/Limits.ts"
 import type { Servers } from "../clusters/Servers.ts"
 
 export interface Writer {
@@ -61,6 +62,17 @@ export const embedNode = async (dataDir: string, cluster: Servers): Promise<Writ
   await Effect.runPromise(Keys.init(dataDir))
   shareKeys([...cluster.folders(), dataDir])
   const join = cluster.peerPorts().map((port) => `127.0.0.1:${port}`)
-  const kv = await open({ dataDir, join, raft: { host: "127.0.0.1", port: 0 }, voter: false, logLevel: "error" })
+  const nodeId = "embedded"
+  const kv = await open({ dataDir, join, nodeId, raft: { host: "127.0.0.1", port: 0 }, logLevel: "error" })
+  try {
+    await until("the embedded node has joined", defaultLimitMs, async () => {
+      const { members } = await kv.status()
+      return members.some(({ id, standing }) => id === nodeId && standing === "voter") || undefined
+    }, 50)
+    await kv.members.demote(nodeId)
+  } catch (error) {
+    await kv.close()
+    throw error
+  }
   return { name: "embedded", write: (key) => kv.set(key, "1"), close: () => kv.close() }
 }

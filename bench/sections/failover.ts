@@ -137,14 +137,17 @@ const run = async (testbed: Testbed, options: Options): Promise<void> => {
       await testbed.start([system.cluster])
       const embedded = await system.embed?.()
       const release = name === "release" ? options.against : undefined
-      for (let round = 0; round < rounds; round++) {
-        for (const failure of chosen) {
-          if (failure === "frozen" && name !== "etcd") await sleep(restMs)
-          for (const pause of await failOnce(system, failure, embedded)) pauses.push({ ...pause, release })
+      try {
+        for (let round = 0; round < rounds; round++) {
+          for (const failure of chosen) {
+            if (failure === "frozen" && name !== "etcd") await sleep(restMs)
+            for (const pause of await failOnce(system, failure, embedded)) pauses.push({ ...pause, release })
+          }
+          save(conclude(pauses))
         }
-        save(conclude(pauses))
+      } finally {
+        await embedded?.close()
       }
-      await embedded?.close()
       await testbed.stop(system.cluster)
     }
   }

@@ -27,6 +27,7 @@ import { type AttemptEvents, NodeAttempt, Pending } from "./Pending.ts"
 import { couldOvertake, maySendAgain, noteFollower } from "./Resending.ts"
 import {
   findNext,
+  findRetryTime,
   hasGrace,
   isHopeful,
   isRefused,
@@ -200,7 +201,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
     if (verdict === "passing") (call.failed ??= []).push(node)
     else (call.refused ??= []).push(node)
     // The next node forwards to the same leader, so an immediate retry would only add to the overload.
-    if (failure._tag === "Overloaded") call.pausedUntil = now + failure.retryAfterMs
+    if (failure._tag === "Overloaded") call.pausedUntil = findRetryTime(call, failure.retryAfterMs, now)
     else if (failure._tag !== "Unreachable" && verdict !== "final") node.avoid(now)
     if (call.followed?.isOver === false || maySendAgain(call, this.#nodes.all)) this.#advance(call, now)
     else this.#finish(call, failure, undefined)

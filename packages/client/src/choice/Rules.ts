@@ -10,6 +10,8 @@ const maxShares = 3
 const graceMs = 1000
 /** A write without a session waits this long for the reason why none was opened. */
 const heldGraceMs = 200
+/** A refused write is not tried again in this last share of its timeout. */
+const lastShare = 0.1
 
 const isUntried = <L extends Probed>(call: Pending<L>, node: KnownNode<L>, now: number): boolean =>
   call.failed?.includes(node) !== true && call.refused?.includes(node) !== true &&
@@ -144,6 +146,15 @@ export const isRefused = <L extends Probed>(
   // A silent node may only be slow to connect.
   return call.deadline - now < call.job.timeoutMs / 2 &&
     call.attempts.every(({ node }) => !node.canServe(call.job.needsLeader, now))
+}
+
+/**
+ * When a call that got `Overloaded` may be tried again. A write with hardly any time left would expire on its way,
+ * which turns a certain refusal into an unknown outcome.
+ */
+export const findRetryTime = <L extends Probed>(call: Pending<L>, retryAfterMs: number, now: number): number => {
+  const isTooLate = call.deadline - now - retryAfterMs < lastShare * call.job.timeoutMs
+  return call.isWrite && call.doubt === null && isTooLate ? call.deadline : now + retryAfterMs
 }
 
 /** True if a call whose deadline has passed should still wait for an answer. */

@@ -231,6 +231,22 @@ it("an overloaded cluster is asked again only after the pause that it names, onc
   assert.strictEqual(read.failure, overloaded)
 })
 
+// fails-with: client-retries-at-the-deadline
+it.each([[4000, { a: 1, b: 1 }], [4950, { a: 1 }]])(
+  "a refused write is tried again only with time for an answer: after %i ms",
+  (retryAfterMs, attempts) => {
+    const scene = new Scene({ a: "leader", b: "follower" })
+    const overloaded = new Overloaded({ message: "the disk is slow", retryAfterMs })
+    const write = scene.start("write")
+    scene.run(10)
+    scene.link("a").attempts[0]!.fail(overloaded)
+    scene.run(4985)
+    assert.deepStrictEqual(scene.countAttempts(), attempts)
+    scene.link("b").attempts[0]?.fail(overloaded)
+    assert.strictEqual(write.failure, overloaded)
+  }
+)
+
 it("a client that has never been served fails at once, with the most telling error", () => {
   const scene = new Scene({ a: null, b: null })
   const read = scene.start("read")

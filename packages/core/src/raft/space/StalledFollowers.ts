@@ -13,7 +13,7 @@ import type { Progress } from "../rules/Progress.ts"
 interface Stall {
   /** Its beginning, or the last offer of a snapshot (milliseconds, monotonic). */
   readonly since: number
-  /** The largest state since then, which did not fit. */
+  /** The largest state since then, or the refused snapshot, which did not fit. */
   bytes: number
 }
 
@@ -47,13 +47,15 @@ export class StalledFollowers {
   private offerIfShrunk(progress: Progress, stalledWith: number): void {
     const { diskSpace: { state }, now, parts } = this.node
     if (state === null) return
-    const stall = this.stalls.get(progress) ?? { since: now, bytes: stalledWith }
+    // The state may have shrunk while the snapshot that did not fit was on its way.
+    const offered = parts.snapshots.current()
+    const stall = this.stalls.get(progress) ?? { since: now, bytes: Math.max(stalledWith, offered?.bytes ?? 0) }
     this.stalls.set(progress, stall)
     stall.bytes = Math.max(stall.bytes, state.usedBytes)
     const pause = state.usedBytes < 0.9 * stall.bytes ? soon : late
     if (state.usedBytes === stall.bytes || now - stall.since < pause * parts.electionTimeout) return
     // A snapshot that the log no longer continues is built anew.
-    const outdated = Math.max(progress.match, parts.snapshots.current()?.last.index ?? 0)
+    const outdated = Math.max(progress.match, offered?.last.index ?? 0)
     if (this.dropUpTo((outdated + 1) as LogIndex)) this.stalls.set(progress, { since: now, bytes: state.usedBytes })
   }
 

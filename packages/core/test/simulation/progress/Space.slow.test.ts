@@ -116,6 +116,22 @@ describe("a cluster on small disks", () => {
     empty()
     cluster.converge()
   })
+
+  // fails-with: offers-an-outdated-snapshot
+  it("builds a new snapshot if the data had shrunk before a follower refused the old one", () => {
+    const { cluster, empty, followers: [small], leader, resize, write } = begin(50)
+    resize([small], 4)
+    cluster.crash(small)
+    write(40)
+    for (let i = 0; i < 100; i++) cluster.call(leader, set("late", `${i}`))
+    cluster.run(3000)
+    const pieces = record(cluster, ({ message }) => message._tag === "SnapshotPiece")
+    cluster.restart(small)
+    cluster.until("a snapshot is offered", () => pieces.some(({ message }) => message._tag === "SnapshotPiece"))
+    empty()
+    cluster.network.filter = null
+    cluster.converge()
+  })
 })
 
 describe("a returning follower without room for a snapshot beside its state", () => {

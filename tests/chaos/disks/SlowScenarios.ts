@@ -62,6 +62,13 @@ const changeKeys = async ({ figures, setup, writers }: Trial): Promise<Tally> =>
   return tally
 }
 
+/** A sudden slowdown under a checkpoint of thousands of pages would be a stall, which is another scenario. */
+const awaitCheckpoint = (node: ChaosNode): Promise<unknown> =>
+  until(`${node.id} has written its changes`, patienceMs, async () => {
+    const { body } = await node.request("GET", "/metrics")
+    return /^distkv_storage_overlay_bytes 0$/m.test(body) || undefined
+  }, 200)
+
 export const playThrottled = async (trial: Trial): Promise<void> => {
   const { figures, running, setup, writers } = trial
   await trial.step("writing the keys, and scattering the free pages", async () => {
@@ -72,6 +79,7 @@ export const playThrottled = async (trial: Trial): Promise<void> => {
       await writers.insist([...some], valueBytes)
       if (i % 20 === 0) await sleep(2000)
     }
+    await Promise.all([...running].map(awaitCheckpoint))
   })
   const limits = [...running].map((node) => limitWrites(node, setup.iops))
   const tally = await underOneLeader(trial, `changes on disks of ${setup.iops} IOPS`, () => changeKeys(trial))

@@ -1,13 +1,14 @@
 /** `lock`, `tryLock` and `withLock`. */
-import { Effect, Option, Scope } from "effect"
+import { Effect, Exit, type Latch, Option, Scope } from "effect"
 import type { InvalidRequest } from "../DistKvError.ts"
 import type { LockOptions, Recipes } from "../DistKvRecipes.ts"
 import { checkOptions, checkTerms, type Terms } from "./Arguments.ts"
 import { admitBody, runBody } from "./Body.ts"
 import { readPermits } from "./Contenders.ts"
 import { hold, inOwnScope } from "./Hold.ts"
-import { type Claim, claimLock, type Queues } from "./Queues.ts"
-import { now } from "./Store.ts"
+import { type Claim, claimLock, lockTimeout, type Queues } from "./Queues.ts"
+import { now, sleepUntil } from "./Store.ts"
+import { findWaitLeft } from "./waiting/WaitJitter.ts"
 
 const tryNames = ["ttl", "permits", "timeout"]
 const lockNames = [...tryNames, "wait"]
@@ -17,6 +18,30 @@ const checkLockOptions = (
   names: ReadonlyArray<string>
 ): Effect.Effect<Terms, InvalidRequest> =>
   Effect.suspend(() => Effect.flatMap(checkOptions(options, names), () => checkTerms(options)))
+
+/** The waiters of an overloaded semaphore may first have to queue in this process (`waiting/LocalWaiters.ts`). */
+const holdInTurn: typeof hold = (queues, claim, terms, scope) => {
+  if (claim.permits === 1) return hold(queues, claim, terms, scope)
+  const { localWaiters } = queues
+  const holdAfter = (ready: Latch.Latch) =>
+    Effect.gen(function*() {
+      const startedAt = yield* now
+      const expired = Effect.flatMap(sleepUntil(() => startedAt + terms.wait), () => lockTimeout(claim))
+      yield* Effect.raceFirst(ready.await, expired)
+      const wait = findWaitLeft((yield* now) - startedAt, terms)
+      // The yield keeps the stack flat when one waiter after another fails at once.
+      return yield* Effect.onError(hold(queues, claim, { ...terms, wait }, scope), () => Effect.yieldNow)
+    })
+  return Effect.acquireUseRelease(
+    Effect.map(now, (at) => localWaiters.join(claim.prefix, claim.permits, at)),
+    ({ ready }) => ready === null ? hold(queues, claim, terms, scope) : holdAfter(ready),
+    (place, exit) => {
+      const isTimeout = Option.getOrNull(Exit.findErrorOption(exit))?._tag === "LockTimeout"
+      const end = Exit.isSuccess(exit) ? "granted" : isTimeout ? "timeout" : "other"
+      return Effect.map(now, (at) => localWaiters.leave(claim.prefix, place, end, at))
+    }
+  )
+}
 
 export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "withLock"> => {
   const request = <A, E, R>(
@@ -33,7 +58,7 @@ export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "w
       request(
         name,
         options,
-        (claim, terms) => inOwnScope((scope) => Effect.map(hold(queues, claim, terms, scope), ({ lock }) => lock))
+        (claim, terms) => inOwnScope((scope) => Effect.map(holdInTurn(queues, claim, terms, scope), ({ lock }) => lock))
       ),
     withLock: (name, options) => (body) =>
       Effect.andThen(
@@ -43,7 +68,7 @@ export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "w
             Scope.make(),
             (scope) =>
               Effect.flatMap(
-                hold(queues, claim, terms, scope),
+                holdInTurn(queues, claim, terms, scope),
                 ({ lock, protect }) => protect(runBody("withLock", body, lock))
               ),
             Scope.close

@@ -25,3 +25,10 @@ export const drawJitterMs = (
   // A test that advances the time by `wait` expects the wait to be over.
   return Effect.flatMap(findTimeSkips, (skips) => skips === null ? draw : Effect.succeed(0))
 }
+
+/**
+ * The `wait` in the store for a contender that has spent `waitedMs` in its process. It is at least so long that the
+ * jitter can just reach its usual bound, since such a contender would otherwise enter only to give up.
+ */
+export const findWaitLeft = (waitedMs: number, { timeout, wait }: Pick<Terms, "timeout" | "wait">): number =>
+  Math.max(wait - waitedMs, Math.min(wait / 2, timeout / 2, maxJitterMs) / 1.5)

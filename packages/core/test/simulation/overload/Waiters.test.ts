@@ -2,8 +2,10 @@
 import { DistKv, Overloaded } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Clock, Effect, Fiber, Random } from "effect"
+import { findLocks } from "../../../src/recipes/LockList.ts"
 import { locksOver } from "../../../src/recipes/Locks.ts"
 import { Queues } from "../../../src/recipes/Queues.ts"
+import { LocalWaiters } from "../../../src/recipes/waiting/LocalWaiters.ts"
 import { drawJitterMs } from "../../../src/recipes/waiting/WaitJitter.ts"
 import { TimeSkips } from "../../../src/TimeSkips.ts"
 import { Load } from "./Load.ts"
@@ -63,6 +65,53 @@ it("after many have given up, waiters still queue in the store, in order and for
   cluster.call(id!, Fiber.interruptAll([waiters[3]!, holder]))
   cluster.run(2000)
   assert.deepStrictEqual([order, countEntries()], [[0, 1, 2, 3, 5, 6], 0])
+})
+
+// fails-with: doomed-waiters-all-enter
+it("after many have given up, a semaphore's waiters queue in their process, in order and for their whole wait", () => {
+  const { cluster, nodes: [id] } = new Load(20, 1)
+  const kv = cluster.call(id!, DistKv.use(Effect.succeed))
+  const withPermit = (wait?: number) => kv.withLock("shop", { wait, permits: 2 })
+  const countEntries = (): number => findLocks(cluster.call(id!, kv.list()).entries)[0]?.waiters.length ?? 0
+  const order: Array<number> = []
+  const queue = (n: number, wait?: number) => {
+    const fiber = cluster.fork(id!, withPermit(wait)(Effect.sync(() => order.push(n))))
+    cluster.run(20)
+    return fiber
+  }
+  const holders = [0, 1].map(() => cluster.fork(id!, withPermit()(Effect.never)))
+  cluster.run(500)
+  queue(0)
+  for (let i = 0; i < 32; i++) queue(-1, 100)
+  cluster.run(500)
+  const waiters = [1, 2, 3, 4, 5, 6].map((n) => queue(n, n % 2 === 0 ? 60_000 : undefined))
+  assert.strictEqual(countEntries(), 2)
+  const began = cluster.now
+  assert.strictEqual(cluster.call(id!, Effect.flip(withPermit(300)(Effect.void)))._tag, "LockTimeout")
+  assert.isAtLeast(cluster.now - began, 300)
+  cluster.call(id!, Fiber.interruptAll([waiters[3]!, holders[0]!]))
+  cluster.run(2000)
+  assert.deepStrictEqual([order, countEntries()], [[0, 1, 2, 3, 5, 6], 0])
+})
+
+// fails-with: fast-nodes-hold-waiters-back
+it.each([
+  ["writes stay slow", 50, 50, 0, 14],
+  ["writes are fast", 5, 5, 0, 0],
+  ["writes become fast", 50, 5, 0, 6],
+  ["timeouts become rare", 50, 50, 11_000, 0]
+])("the number of waiters that are held back if %s", (...[_, beforeMs, afterMs, now, stillHeld]) => {
+  const waiters = new LocalWaiters()
+  const join = () => waiters.join("p", 1, 0)
+  const places = [join()]
+  waiters.noteEntry("p", beforeMs)
+  for (let i = 0; i < 32; i++) waiters.leave("p", join(), "timeout", 0)
+  places.push(...Array.from({ length: 23 }, join))
+  for (const place of places.slice(0, 8)) {
+    waiters.noteEntry("p", afterMs)
+    waiters.leave("p", place, "granted", now)
+  }
+  assert.strictEqual(places[0]!.line.held.size, stillHeld)
 })
 
 it.effect.each([

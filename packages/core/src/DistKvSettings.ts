@@ -107,8 +107,8 @@ export const nodeSettings = {
   /** The URL at which clients reach this node's HTTP interface; null if it has none. */
   http: Setting.define({ value: Schema.NullOr(HttpAddress), default: null, text: SettingText.httpAddress }),
   /**
-   * A follower starts an election after one to two times this duration without a leader, and up to 1.5 timeouts later
-   * if the leader was recently short of CPU time. Default: 1 s.
+   * A follower starts an election after one to two times this duration without a leader: sooner if it suspects a
+   * failure, and up to 1.5 timeouts later if the leader was recently short of CPU time. Default: 1 s.
    */
   electionTimeout: Setting.duration({
     minimum: "50 millis",

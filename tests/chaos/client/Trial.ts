@@ -11,7 +11,7 @@ import { type Fault, type FaultName, faults, type Stage } from "./Faults.ts"
 import { auditLoad, selectFailures } from "./LoadAudit.ts"
 import { countUpgrades, nginxPorts, startNginx } from "./Nginx.ts"
 import { type ClusterNode, Nodes, type NodesOptions } from "./Nodes.ts"
-import type { LoadRecord, LoadRequest, LoadSetup, TimedCall } from "./programs/Record.ts"
+import { holdingCall, type LoadRecord, type LoadRequest, type LoadSetup, type TimedCall } from "./programs/Record.ts"
 import type { Project } from "./Projects.ts"
 
 /** The ways from a client to the nodes. */
@@ -156,7 +156,7 @@ export class Trial {
       call === undefined ? "" : ` (${call.name}; ${describeTime(call.at + call.ms)})`
     // The wait for a lock has no deadline.
     const isLock = ({ name }: TimedCall) => name.startsWith("lock")
-    const all = [...record.slow, ...record.failed]
+    const all = [...record.slow, ...record.failed].filter(({ name }) => name !== holdingCall)
     const [call, lock] = [findLongest(all.filter((one) => !isLock(one))), findLongest(all.filter(isLock))]
     const failed = selectFailures(record, unrepeatable)
     const change = findLongest(record.lateChanges)

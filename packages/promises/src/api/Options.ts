@@ -197,8 +197,8 @@ export interface NodeOptions extends StartOptions, HttpOptions {
    */
   readonly thread?: boolean | undefined
   /**
-   * A follower starts an election after one to two times this duration without a leader, and up to 1.5 timeouts later
-   * if the leader was recently short of CPU time. Default: 1 s.
+   * A follower starts an election after one to two times this duration without a leader: sooner if it suspects a
+   * failure, and up to 1.5 timeouts later if the leader was recently short of CPU time. Default: 1 s.
    */
   readonly electionTimeout?: Duration | undefined
   /**

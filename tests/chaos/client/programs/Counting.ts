@@ -20,6 +20,8 @@ export interface Way {
 const attempt = <A>(act: () => Promise<A>): Effect.Effect<A, unknown> =>
   Effect.tryPromise({ try: act, catch: (error) => error })
 
+const readToken = (): string => readFileSync(join(dataDir, "operator.token"), "utf8").trim()
+
 export const callDirectly = (kv: DistKv["Service"]): Way => ({
   name: "embedded",
   raise: (key) => kv.set(key, "x"),
@@ -27,7 +29,7 @@ export const callDirectly = (kv: DistKv["Service"]): Way => ({
 })
 
 export const callOverHttp = (): Way => {
-  const headers = { authorization: `Bearer ${readFileSync(join(dataDir, "operator.token"), "utf8").trim()}` }
+  const headers = { authorization: `Bearer ${readToken()}` }
   const send = async (key: string, init: RequestInit): Promise<Headers> => {
     const reply = await fetch(`${http}/v1/kv/${key}`, { ...init, headers })
     const text = await reply.text()
@@ -46,6 +48,9 @@ export const callOverRedis = async (): Promise<Way> => {
   const socket = createConnection({ host: "127.0.0.1", port: 6379, noDelay: true })
   await once(socket, "connect")
   const replies = createInterface({ input: socket, crlfDelay: Number.POSITIVE_INFINITY })[Symbol.asyncIterator]()
+  socket.write(`AUTH ${readToken()}\r\n`)
+  const { value: greeting } = await replies.next()
+  if (greeting !== "+OK") throw new Error(`AUTH got ${greeting}`)
   const add = (key: string, amount: number): Effect.Effect<number, unknown> =>
     attempt(async () => {
       socket.write(`INCRBY ${key} ${amount}\r\n`)

@@ -21,6 +21,9 @@ export interface MemberRequest {
   readonly blockMs: number
 }
 
+/** The name of the call that holds a lock for the whole load. Its time says nothing. */
+export const holdingCall = "lock that is held"
+
 /** `newcomer` opens another client for a few calls. `finish` ends the load, and is answered by a `LoadRecord`. */
 export type LoadRequest = "newcomer" | "finish"
 

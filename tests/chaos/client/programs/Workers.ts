@@ -2,6 +2,7 @@
 import { type DistKv, Op } from "distkv"
 import { Deferred, Effect, Fiber, Stream } from "effect"
 import { pauseMs, readVersion, runBasicWorkers } from "./BasicWorkers.ts"
+import { holdingCall } from "./Record.ts"
 import {
   announceStart,
   answeredAt,
@@ -84,7 +85,7 @@ export const runHolder = (kv: Kv): Effect.Effect<void> => {
     const confirm = Effect.filterOrFail(kv.txn({ if: [guard] }), ({ succeeded }) => succeeded, () => "the lock is lost")
     return repeatStep(200, () => timeCall("guard of the held lock", confirm))
   })
-  return repeatStep(pauseMs, () => timeCall("lock that is held", hold))
+  return repeatStep(pauseMs, () => timeCall(holdingCall, hold))
 }
 
 const noteChanges = (watched: Array<number>, revision: number): void => {

@@ -32,7 +32,7 @@ export class SilenceLimit {
   private isShort = false
   private calledAt = Number.NEGATIVE_INFINITY
   private namedUntil = Number.NEGATIVE_INFINITY
-  /** The longest round trips of this period and of the one before. Lost packets show here, and not in the usual time. */
+  /** The longest round trips of this period and the one before. Lost packets show here, but not in the usual time. */
   private readonly longestTrip = { currentMs: 0, previousMs: 0, periodEndsAt: 0 }
 
   constructor(node: NodeState, replication: Pick<Replication, "progress">) {

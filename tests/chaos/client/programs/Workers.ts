@@ -79,9 +79,12 @@ const runLockers = (kv: Kv): Effect.Effect<unknown> => {
   return Effect.all([worker, worker], { concurrency: 2 })
 }
 
-/** Holds a lock whose time to live is shorter than a fault, and takes it again if it was lost. */
+/**
+ * Holds a lock, and takes it again if it was lost. Its time to live is the least that the manual advises. A holder
+ * gives up after two thirds of that, so renewals that wait for the end of a fault lose it.
+ */
 export const runHolder = (kv: Kv): Effect.Effect<void> => {
-  const hold = kv.withLock(`held${setup.number}`, { ttl: "5 seconds" })((_, { guard }) => {
+  const hold = kv.withLock(`held${setup.number}`, { ttl: "10 seconds" })((_, { guard }) => {
     const confirm = Effect.filterOrFail(kv.txn({ if: [guard] }), ({ succeeded }) => succeeded, () => "the lock is lost")
     return repeatStep(200, () => timeCall("guard of the held lock", confirm))
   })

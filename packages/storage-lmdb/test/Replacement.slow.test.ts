@@ -7,7 +7,7 @@ import { join } from "node:path"
 import { finish } from "../src/directory/Replacement.ts"
 import { LmdbStorage } from "../src/index.ts"
 import { hardState, noOps, openDirectory, otherIdentity, someIdentity, temporaryDirectory } from "./directories.ts"
-import { refusal, usedDirectory } from "./refusals.ts"
+import { expectRefusal, refusal, usedDirectory } from "./refusals.ts"
 
 /** Keeps the existing kind of log. */
 const asFound = { log: undefined, segmentBytes: 65_536 }
@@ -49,6 +49,27 @@ describe("a replacement of a directory's data", () => {
       yield* Effect.scoped(Effect.flatMap(LmdbStorage.replace(directory), (made) => fill(made.directory)))
       assert.deepStrictEqual(yield* Effect.promise(() => readdir(directory)), before)
       assert.deepStrictEqual(yield* ownerOf(directory), "n1 up to 20")
+    }))
+
+  it.live("that was killed is discarded if the old data is there", () =>
+    Effect.gen(function*() {
+      const directory = yield* usedDirectory()
+      yield* fill(join(directory, "replacement.unfinished"))
+      assert.deepStrictEqual(yield* ownerOf(directory), "n1 up to 20")
+      assert.notInclude(yield* Effect.promise(() => readdir(directory)), "replacement.unfinished")
+    }))
+
+  it.live("that was killed in an empty directory lets no node start until it is repeated", () =>
+    Effect.gen(function*() {
+      const directory = yield* temporaryDirectory
+      yield* fill(join(directory, "replacement.unfinished"))
+      for (let start = 0; start < 2; start++) yield* expectRefusal({ directory }, /has not finished: restore again/)
+      yield* Effect.scoped(Effect.gen(function*() {
+        const made = yield* LmdbStorage.replace(directory)
+        yield* fill(made.directory)
+        yield* made.putInPlace
+      }))
+      assert.deepStrictEqual(yield* ownerOf(directory), "n2 up to 5")
     }))
 
   for (const log of ["lmdb", "segments"] as const) {

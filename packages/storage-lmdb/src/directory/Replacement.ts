@@ -2,9 +2,10 @@
  * Replaces a directory's data atomically: after a crash, either all of the old or all of the new data is there.
  *
  * The new data is built in a subfolder, because the directory may be a mount point, which cannot be renamed. Renaming
- * that subfolder is the commit point. A crash before it leaves an unfinished folder, which is deleted. After it, the
- * folder holds the directory's data, and the next process that locks the directory finishes moving the files up. All of
- * this happens under the directory's lock, so that no node starts on the old data.
+ * that subfolder is the commit point. A crash before it leaves an unfinished folder, which is deleted, unless there is
+ * no old data and a node would start empty. After it, the folder holds the directory's data, and the next process that
+ * locks the directory finishes moving the files up. All of this happens under the directory's lock, so that no node
+ * starts on the old data.
  */
 import type { AlreadyOpened } from "@distkv/core"
 import { StorageFailed } from "@distkv/core"
@@ -48,7 +49,7 @@ export const replace = Effect.fnUntraced(function*(
   const giveToOwner = yield* keepOwner(home)
   // At once, since a second run would take the files of a killed one for root's own.
   yield* started(`the directory ${home} cannot be used`, () => makeDataDirectory(home).then(giveToOwner))
-  const lock = yield* takeDirectory(home)
+  const lock = yield* takeDirectory(home, { isReplacing: true })
   yield* Effect.addFinalizer(() => Effect.ignore(started("removing unfinished data", () => remove(directory))))
   yield* started(`no directory can be created in ${home}`, () => makeDirectory(directory))
   const commit = started(`the new data of ${home} cannot be put in place`, async () => {
@@ -66,11 +67,25 @@ export const replace = Effect.fnUntraced(function*(
   return { directory, lock, putInPlace: Effect.uninterruptible(Effect.andThen(commit, put)) }
 })
 
-/** Locks a directory until the scope is closed, and first completes or discards an interrupted replacement. */
+const hasOnlyUnfinishedData = async (directory: string): Promise<boolean> =>
+  await exists(join(directory, unfinished)) && !await exists(join(directory, "state.mdb"))
+
+/**
+ * Locks a directory until the scope is closed, and first completes or discards an interrupted replacement. If that was
+ * to bring the directory's first data, only another replacement may take the directory.
+ */
 export const takeDirectory = Effect.fnUntraced(function*(
-  directory: string
+  directory: string,
+  { isReplacing }: { readonly isReplacing: boolean } = { isReplacing: false }
 ): Effect.fn.Return<DirectoryLock, AlreadyOpened | StorageFailed, Scope.Scope> {
   const lock = yield* lockDirectory(directory)
+  if (!isReplacing && (yield* started(`${directory} cannot be read`, () => hasOnlyUnfinishedData(directory)))) {
+    return yield* new StorageFailed({
+      message:
+        `a restore into ${directory} has not finished: restore again, or delete ${join(directory, unfinished)} ` +
+        "to start without that data"
+    })
+  }
   yield* started(`the replacement of the data in ${directory} cannot be finished`, async () => {
     await remove(join(directory, unfinished))
     await finish(directory)

@@ -215,6 +215,31 @@ describe("a command that is told to stop", () => {
       assert.deepStrictEqual(fs.readdirSync(dir), [])
     }), testLimitMs)
 
+  it.live(
+    "leaves a half if it is killed, which a backup of a later day removes under any name",
+    () =>
+      Effect.gen(function*() {
+        const [home, out] = [yield* temporaryDirectory, yield* temporaryDirectory]
+        yield* filled(path.join(home, "n1"), 3, path.join(home, "whole"))
+        const half = fs.readFileSync(path.join(home, "whole")).subarray(0, 2000)
+        const leave = (name: string, content: Uint8Array | string, hoursAgo: number): string => {
+          const at = new Date(Date.now() - hoursAgo * 3_600_000)
+          fs.writeFileSync(path.join(out, name), content)
+          fs.utimesSync(path.join(out, name), at, at)
+          return name
+        }
+        leave("monday.0123456789ab.tmp", half, 25)
+        const kept = [
+          leave("running.0123456789ab.tmp", half, 1),
+          leave("notes.0123456789ab.tmp", "a file of another program ".repeat(9), 99),
+          leave("sunday", half, 99)
+        ]
+        yield* filled(path.join(home, "n2"), 3, path.join(out, "tuesday"))
+        assert.sameMembers(fs.readdirSync(out), [...kept, "tuesday"])
+      }),
+    testLimitMs
+  )
+
   it.live("leaves no half of a restored state", () =>
     Effect.gen(function*() {
       const home = yield* temporaryDirectory

@@ -11,6 +11,7 @@ import type { EndpointFlags } from "../Flags.ts"
 import { noteLine, printLine, shellWord } from "../Output.ts"
 import { type OutputStream, StandardStreams } from "../streams/OutputStream.ts"
 import { leadsTo, statFile } from "../streams/SameFile.ts"
+import { removePartialBackups } from "./removePartialBackups.ts"
 import { redisOwnerKey } from "./restoredRedis.ts"
 
 interface Flags {
@@ -87,6 +88,8 @@ export const backup = (flags: Flags) =>
       )
     }
     const refused = (cause: unknown): CommandFailed => failed(`the backup ${name} failed: ${describeFailure(cause)}`)
+    const removed = stream === undefined ? yield* Effect.promise(() => removePartialBackups(flags.file)) : []
+    if (!json) { for (const path of removed) yield* note(`removed ${path}, which an interrupted backup had left`) }
     const file = yield* Effect.acquireRelease(
       Effect.tryPromise({
         try: async (signal) =>

@@ -122,6 +122,8 @@ export const refuseUnknown = ([fullName = "", ...args]: Request): never => {
     const subcommand = args[0] ?? wrongArity(name.toLowerCase())
     fail(`unknown subcommand '${subcommand.slice(0, 128)}'. Try ${name.toUpperCase()} HELP.`)
   }
+  // Clients compare this with the text of a Redis without cluster mode, and only then continue.
+  if (leftOut["cluster mode"]!.includes(name.toUpperCase())) fail("This instance has cluster support disabled")
   for (const [feature, names] of Object.entries(leftOut)) {
     if (names.includes(name.toUpperCase())) fail(`unknown command '${name}': distkv does not support ${feature}`)
   }

@@ -130,3 +130,10 @@ it("only requests without effects may be repeated", () => {
   const names = ["get", "Incr", "EXEC", "evalsha", "PUBLISH", "BLPOP", "XREAD", "PING", "unknown"]
   assert.deepEqual(names.filter((name) => !mayWrite([name])), ["get", "XREAD", "PING", "unknown"])
 })
+
+it.each(["READONLY", "readwrite", "ASKING", "CLUSTER INFO"])(
+  "%s gets the error of Redis without cluster mode",
+  (text) => {
+    assert.strictEqual(new TestEngine().call(text), "-ERR This instance has cluster support disabled")
+  }
+)

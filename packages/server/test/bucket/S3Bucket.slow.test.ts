@@ -2,7 +2,7 @@
 import { objectStoreLaws } from "@distkv/simulator/internal"
 import { describe, expect, it, onTestFinished } from "@effect/vitest"
 import { AwsV4Signer } from "aws4fetch"
-import { Effect, Fiber } from "effect"
+import { Effect, Fiber, Logger } from "effect"
 import { TestClock } from "effect/testing"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
@@ -45,6 +45,20 @@ const tokenFile = (text: string): string => {
 }
 
 describe("a bucket on S3", () => {
+  it.effect("warns once if deleted objects stay as versions, and names the lifecycle rule", () =>
+    Effect.gen(function*() {
+      const said: Array<unknown> = []
+      const logger = Logger.layer([Logger.make(({ message }) => void said.push(String(message)))])
+      const { bucket } = open((_, count) =>
+        new Response(null, { status: 204, headers: count > 1 ? { "x-amz-delete-marker": "true" } : {} })
+      )
+      const remove = Effect.provide(bucket.remove("a"), logger)
+      yield* remove
+      expect(said).toEqual([])
+      yield* Effect.andThen(remove, remove)
+      expect(said).toEqual([expect.stringMatching(/^s3:\/\/shop\/kv keeps .* expires noncurrent versions/)])
+    }))
+
   for (const { check, name } of objectStoreLaws) {
     it.live(name, () => {
       const server = new MockS3()

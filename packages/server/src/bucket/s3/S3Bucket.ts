@@ -82,6 +82,17 @@ const makeBucket = ({ bucket, endpoint, prefix }: S3Address, signer: Signer, sou
     }
   })
 
+  let hasWarnedOfVersions = false
+  /** In a versioned bucket, a deletion only hides the object behind a marker. */
+  const warnOfVersions = ({ headers }: Reply): Effect.Effect<void> => {
+    if (hasWarnedOfVersions || headers.get("x-amz-delete-marker") !== "true") return Effect.void
+    hasWarnedOfVersions = true
+    return Effect.logWarning(
+      `${url} keeps the versions of deleted objects, so the backup never shrinks unless a lifecycle rule expires ` +
+        "noncurrent versions and removes expired delete markers"
+    )
+  }
+
   return {
     url,
     list,
@@ -113,7 +124,7 @@ const makeBucket = ({ bucket, endpoint, prefix }: S3Address, signer: Signer, sou
     remove: (key) =>
       Effect.flatMap(
         onKey(key, { method: "DELETE" }),
-        (reply) => reply.status < 300 || lacksKey(reply) ? Effect.void : refuse(`remove ${key}`, reply)
+        (reply) => reply.status < 300 || lacksKey(reply) ? warnOfVersions(reply) : refuse(`remove ${key}`, reply)
       )
   }
 }

@@ -1,8 +1,9 @@
 /** `import`: stores the keys of an export. */
+import { SettingText } from "@distkv/core/internal"
 import { Effect } from "effect"
-import { Argument, Command } from "effect/cli"
+import { Argument, Command, Flag } from "effect/cli"
 import { misused } from "../ExitStatus.ts"
-import { endpoints, Json, timeout, toggle } from "../Flags.ts"
+import { endpoints, Json, repeated, timeout, toggle } from "../Flags.ts"
 
 export const importCommand = Command.make("import", {
   endpoints,
@@ -10,6 +11,13 @@ export const importCommand = Command.make("import", {
   overwrite: toggle("overwrite", "Replace keys that exist with another value, instead of keeping them", "none"),
   allowEmpty: toggle("allow-empty", "With --overwrite, also replace a value with an empty one", "none"),
   withTtl: toggle("with-ttl", "Import keys with a TTL too, and count their remaining time from now", "none"),
+  include: repeated(
+    "include",
+    SettingText.text,
+    "Import the keys with this prefix even if they look like distkv's own records",
+    "none"
+  ).pipe(Flag.withDefault([])),
+  consul: toggle("consul", "Read records with only a key and a value as Consul's: a plain key, and base64", "none"),
   dryRun: toggle("dry-run", "Only count the keys, and change nothing", "none"),
   file: Argument.String("file").pipe(Argument.withDescription("The file with the keys, or - for standard input"))
 }, (flags) =>

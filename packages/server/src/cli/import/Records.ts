@@ -20,7 +20,12 @@ export interface ImportRecord extends Omit<SplitObject, "fields"> {
   readonly leftMs: number | null
   /** Consul keeps a number beside each value, for which distkv has no place. */
   readonly hasFlags: boolean
+  /** True if it was in a namespace or partition of Consul other than the default one, which its key does not show. */
+  readonly hasNamespace: boolean
 }
+
+/** The flags with which Consul marks the keys of its locks and semaphores. Its exports lack their sessions. */
+const consulLockFlags: ReadonlyArray<unknown> = ["3304740253564472344", "16210313421097356768"].map(Number)
 
 const refuse = (object: SplitObject, reason: string): never => {
   throw new Flaw(describePlace(object), reason)
@@ -50,14 +55,15 @@ const readEtcdKey = (object: SplitObject): string => {
 }
 
 /** Without any of these fields, nothing tells whether the key and the value are in base64. */
-const findFormat = (object: SplitObject): ImportRecord["format"] => {
+const findFormat = (object: SplitObject, isConsul: boolean): ImportRecord["format"] => {
   const { fields } = object
   if ("modRevision" in fields) return "distkv"
   if ("mod_revision" in fields) return "etcd"
-  return "flags" in fields ? "consul" : refuse(
+  return isConsul || "flags" in fields ? "consul" : refuse(
     object,
     "this is not a record of distkv list --json, consul kv export or etcdctl get -w json: " +
-      "it has none of their fields modRevision, flags and mod_revision"
+      "it has none of their fields modRevision, flags and mod_revision. " +
+      "If it has a plain key and a value in base64, as for consul kv import, add --consul"
   )
 }
 
@@ -65,10 +71,10 @@ const findFormat = (object: SplitObject): ImportRecord["format"] => {
 export const isEtcdResponse = ({ fields }: SplitObject): boolean =>
   Array.isArray(fields["kvs"]) ? fields["kvs"].length === 0 : "header" in fields && !("kvs" in fields)
 
-/** Throws `Flaw`. */
-export const readRecord = (object: SplitObject): ImportRecord => {
+/** Throws `Flaw`. With `isConsul`, a record that does not tell its format is one of Consul. */
+export const readRecord = (object: SplitObject, isConsul: boolean): ImportRecord => {
   const { fields, line, position } = object
-  const format = findFormat(object)
+  const format = findFormat(object, isConsul)
   // The HTTP interface marks such an entry with a value of null.
   if (format === "distkv" && (fields["keysOnly"] === true || fields["value"] === null)) {
     refuse(object, "the record has no value. List the keys again without --keys-only")
@@ -81,8 +87,9 @@ export const readRecord = (object: SplitObject): ImportRecord => {
     key: isEtcd ? readEtcdKey(object) : checkKey(object, fields["key"]),
     // etcd leaves out empty fields.
     value: isEtcd && !("value" in fields) ? new Uint8Array(0) : readBase64(object, "value"),
-    isLeased: Number(fields["lease"] ?? 0) !== 0,
+    isLeased: Number(fields["lease"] ?? 0) !== 0 || consulLockFlags.includes(fields["flags"]),
     leftMs: readTimeLeft(object),
-    hasFlags: Number(fields["flags"] ?? 0) !== 0
+    hasFlags: Number(fields["flags"] ?? 0) !== 0,
+    hasNamespace: [fields["namespace"], fields["partition"]].some((name) => Boolean(name) && name !== "default")
   }
 }

@@ -4,6 +4,7 @@ import { notice } from "../Notices.ts"
 import { printJson, printLine } from "../Output.ts"
 import { escapeField } from "../streams/Escaping.ts"
 import type { OwnRecord } from "./OwnRecords.ts"
+import type { ImportRecord } from "./Records.ts"
 
 /** How a record compares with the store. A different key is either `replaced` or `kept`. */
 export type Verdict = "new" | "equal" | "replaced" | "kept"
@@ -33,8 +34,8 @@ export class Tally {
   readonly verdicts: Record<Verdict, number> = { new: 0, equal: 0, replaced: 0, kept: 0 }
   readonly skips = { lease: 0, ttl: 0, internal: 0 }
   readonly #prefixes = new Map<string, OwnRecord & { keys: number }>()
-  /** The records whose Consul flags are lost. */
-  withFlags = 0
+  /** The records whose Consul flags or namespaces are lost, and those of etcd without and with a value. */
+  readonly #losses = { flags: 0, namespaces: 0, etcdEmpty: 0, etcdValues: 0 }
   /** A step has ended without learning the outcome of its write. */
   mayHaveStoredMore = false
 
@@ -50,6 +51,13 @@ export class Tally {
     return this.stored + this.verdicts.equal + this.verdicts.kept + this.skipped
   }
 
+  /** Counts what a record that is not skipped leaves behind. */
+  noteLosses({ format, hasFlags, hasNamespace, value }: ImportRecord): void {
+    if (hasFlags) this.#losses.flags++
+    if (hasNamespace) this.#losses.namespaces++
+    if (format === "etcd") this.#losses[value.length === 0 ? "etcdEmpty" : "etcdValues"]++
+  }
+
   skipOwn(own: OwnRecord): void {
     this.skips.internal++
     const id = `${own.kind} ${own.prefix}`
@@ -59,7 +67,7 @@ export class Tally {
   }
 
   print(flags: ReportFlags): Effect.Effect<void> {
-    const { skipped, skips, verdicts: { equal, kept, new: added, replaced }, withFlags } = this
+    const { skipped, skips, verdicts: { equal, kept, new: added, replaced } } = this
     const counts = { new: added, equal, different: replaced + kept, skipped }
     const summary = Object.entries(counts).map(([name, count]) => `${formatCount(count)} ${name}`).join(", ")
     const skippedPrefixes = [...this.#prefixes.values()]
@@ -67,8 +75,27 @@ export class Tally {
       flags.json
         ? printJson({ ...counts, replaced, skippedFor: skips, skippedPrefixes, dryRun: flags.dryRun })
         : printLine([summary, ...this.#listDetails(flags)].join("\n")),
-      withFlags === 0 ? Effect.void : notice(`Consul's flags of ${countKeys(withFlags)} are not imported`)
+      Effect.forEach(this.#listNotices(), (text) => notice(text), { discard: true })
     )
+  }
+
+  #listNotices(): ReadonlyArray<string> {
+    const { etcdEmpty, etcdValues, flags, namespaces } = this.#losses
+    const rows: ReadonlyArray<readonly [applies: boolean, text: string]> = [
+      [flags > 0, `Consul's flags of ${countKeys(flags)} are not imported`],
+      [
+        namespaces > 0,
+        `Consul's namespaces and partitions of ${countKeys(namespaces)} are not imported, so equal keys of several ` +
+        "become one"
+      ],
+      [
+        etcdEmpty > 0 && etcdValues === 0,
+        "all values of this export are empty. If it was made with --keys-only, export again without that, and import " +
+        "with --overwrite"
+      ],
+      [this.skips.internal > 0, "if skipped records are keys of your own, import them with --include PREFIX"]
+    ]
+    return rows.flatMap(([applies, text]) => applies ? [text] : [])
   }
 
   #listDetails({ dryRun, overwrite, withTtl }: ReportFlags): ReadonlyArray<string> {

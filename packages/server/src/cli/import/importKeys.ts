@@ -8,28 +8,32 @@ import { describeSteps, withProgress } from "../Progress.ts"
 import { canReadTwice, nameInput } from "../streams/Input.ts"
 import { BatchWriter, type StoreError, type WriteFlags } from "./BatchWriter.ts"
 import { OwnRecords } from "./OwnRecords.ts"
-import { readRecords } from "./readRecords.ts"
+import { type ReadFlags, readRecords } from "./readRecords.ts"
 import type { ImportRecord } from "./Records.ts"
 import { countKeys, type ReportFlags, Tally } from "./Tally.ts"
 
-interface ImportFlags extends WriteFlags, ReportFlags {
+interface ImportFlags extends ReadFlags, WriteFlags, ReportFlags {
   readonly endpoints: EndpointFlags
+  /** The prefixes below which all keys are the user's. */
+  readonly include: ReadonlyArray<string>
 }
 
 /** Counts the records that are skipped, and returns the others. */
 const selectRecords = (
   records: ReadonlyArray<ImportRecord>,
-  { withTtl }: ImportFlags,
+  { include, withTtl }: ImportFlags,
   own: OwnRecords,
   tally: Tally
 ): ReadonlyArray<ImportRecord> =>
-  records.filter(({ format, hasFlags, isLeased, key, leftMs, value }) => {
-    const found = format === "distkv" ? own.find(key, value) : undefined
+  records.filter((record) => {
+    const { format, isLeased, key, leftMs, value } = record
+    const mayBeOwn = format === "distkv" && !include.some((prefix) => key.startsWith(prefix))
+    const found = mayBeOwn ? own.find(key, value) : undefined
     if (found !== undefined) tally.skipOwn(found)
     else if (isLeased) tally.skips.lease++
     else if (leftMs === 0 || (leftMs !== null && !withTtl)) tally.skips.ttl++
     else {
-      if (hasFlags) tally.withFlags++
+      tally.noteLosses(record)
       return true
     }
     return false
@@ -39,7 +43,7 @@ const selectRecords = (
 const checkFile = Effect.fnUntraced(function*(flags: ImportFlags, own: OwnRecords, show: (line: string) => void) {
   const found: { total: number; largest?: ImportRecord } = { total: 0 }
   const tally = new Tally()
-  yield* readRecords(flags.file, (records) =>
+  yield* readRecords(flags, (records) =>
     Effect.sync(() => {
       for (const record of selectRecords(records, flags, own, tally)) {
         if (record.value.length > (found.largest?.value.length ?? -1)) found.largest = record
@@ -74,7 +78,7 @@ export const importKeys = Effect.fnUntraced(function*(flags: ImportFlags) {
       const report = (waitsFor?: string): void => show(describeProgress(tally.total, checked?.total, waitsFor))
       const writer = new BatchWriter(store, flags, tally, report)
       if (checked?.largest !== undefined && !dryRun) yield* writer.check(checked.largest)
-      const read = yield* readRecords(file, (records) => writer.add(selectRecords(records, flags, own, tally)))
+      const read = yield* readRecords(flags, (records) => writer.add(selectRecords(records, flags, own, tally)))
       yield* writer.flush()
       return read
     })).pipe(Effect.mapError((failure) => dryRun ? failure : explainStop(failure, tally)))

@@ -7,6 +7,11 @@ import { nameInput, openInput } from "../streams/Input.ts"
 import { type ImportRecord, isEtcdResponse, readRecord } from "./Records.ts"
 import { Flaw, Splitter } from "./Splitter.ts"
 
+export interface ReadFlags {
+  readonly file: string
+  readonly consul: boolean
+}
+
 /** PowerShell writes redirected output as UTF-16. Without a byte order mark, the first character tells. */
 const findUtf16 = ([first, second]: Uint8Array): string | undefined => {
   if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le"
@@ -42,7 +47,7 @@ const guessOtherFormat = (beginning: Uint8Array): string => {
 
 /** Gives `take` the records of each piece in order. `isPartial` is true if etcd has left out keys of the range. */
 export const readRecords = Effect.fnUntraced(function*<E>(
-  file: string,
+  { consul, file }: ReadFlags,
   take: (records: ReadonlyArray<ImportRecord>) => Effect.Effect<void, E>
 ): Effect.fn.Return<{ readonly isPartial: boolean }, CommandFailed | E, Scope.Scope> {
   const input = yield* openInput(file, beginningBytes)
@@ -55,7 +60,7 @@ export const readRecords = Effect.fnUntraced(function*<E>(
     beginning,
     new Splitter((object) => {
       if (isEtcdResponse(object)) isPartial = object.fields["more"] === true
-      else records.push(readRecord(object))
+      else records.push(readRecord(object, consul))
     })
   )
   while (true) {

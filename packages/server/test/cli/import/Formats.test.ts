@@ -61,6 +61,35 @@ it.live("says what an export of etcd or Consul loses", () =>
     }
   })))
 
+it.live("skips the locks and semaphores of Consul, and says that its namespaces are lost", () =>
+  onNode(Effect.fnUntraced(function*() {
+    const { stderr, stdout } = yield* importFile(`[
+      { "key": "leader", "flags": 3304740253564472344, "value": "MQ==" },
+      { "key": "slots/.lock", "flags": 16210313421097356768, "value": "e30=" },
+      { "key": "a", "flags": 0, "value": "MQ==", "namespace": "billing" },
+      { "key": "b", "flags": 0, "value": "MQ==", "namespace": "default", "partition": "" }
+    ]`)
+    assert.deepStrictEqual(yield* readStore, { a: "1", b: "1" })
+    assert.include(stdout, "skipped 2 keys with a lease")
+    assert.match(stderr, /namespaces and partitions of 1 key are not imported/)
+    assert.notInclude(stderr, "flags")
+  })))
+
+it.live("reads a file of Consul without flags only if it is told to", () =>
+  onNode(Effect.fnUntraced(function*() {
+    const file = `[{ "key": "a", "value": "MQ==" }]`
+    assert.match((yield* importFile(file)).stderr, /add --consul/)
+    assert.deepStrictEqual([(yield* importFile(file, "--consul")).status, yield* readStore], [0, { a: "1" }])
+  })))
+
+it.live("says how to mend the import of etcd's keys without their values", () =>
+  onNode(Effect.fnUntraced(function*() {
+    const keysOnly = etcd.replaceAll(/,"value":"[^"]*"/g, "")
+    assert.match((yield* importFile(keysOnly)).stderr, /made with --keys-only, .* import with --overwrite/)
+    assert.notInclude((yield* importFile(etcd, "--overwrite")).stderr, "--keys-only")
+    assert.deepStrictEqual(yield* readStore, expected)
+  })))
+
 // fails-with: list-does-not-mark-missing-values
 it.live("refuses a list of keys alone", () =>
   onNode(Effect.fnUntraced(function*() {

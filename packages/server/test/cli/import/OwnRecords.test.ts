@@ -81,3 +81,12 @@ it.live("skips tickets and the Redis journal, and prints their prefixes, but onl
     const consul = JSON.stringify(records.map(([key, value]) => ({ key, flags: 0, value: btoa(value) })))
     expect(yield* importAsJson(consul)).toMatchObject({ new: 5 })
   })))
+
+it.live("imports a user's keys that look like records of jobs, if their prefix is named", () =>
+  onNode(Effect.fnUntraced(function*() {
+    const [payment, job] = ["payments", "queue/mails"].map((base) => `${base}/settled/failed/0001767000000000/p1`)
+    const file = toLine(payment!, "5") + toLine(job!, "5")
+    assert.include((yield* importFile(file)).stderr, "--include PREFIX")
+    expect(yield* importAsJson(file, "--include", "payments/")).toMatchObject({ new: 1, skipped: 1 })
+    assert.deepStrictEqual(yield* readStore, { [payment!]: "5" })
+  })))

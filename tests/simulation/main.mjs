@@ -12,6 +12,7 @@ const usage = `npm run sim -- [--seeds N] [--minutes M] [--from S] [--nodes N] [
        npm run sim -- --seeds N --twice
        npm run sim -- --power-cuts N
        npm run sim -- --failovers [--seeds N] [--from S]
+       npm run sim -- --indexes [--bucket] [--seeds N] [--from S]
        npm run sim -- --replay TOKEN
        npm run sim -- --bucket | --deployments [--seeds N] [--minutes M] [--from S] | [--replay SEED]
        npm run sim -- --replicas [--founding] [--seeds N] [--minutes M] [--from S] | [--replay SEED]
@@ -28,6 +29,7 @@ the command that replays it. The exit status is then 1. --replay runs one token 
 --replicas runs identical replicas, which found and keep their cluster, on one core; with --founding only until
 it is whole. --replacements replaces three replicas so often. --clients runs the client against nodes that fail.
 --bucket runs ephemeral replicas with a continuous backup, through deployments and takeovers.
+--indexes adds clients that declare, use and drop indexes.
 --deployments closes replicas without a backup, at any moment and in any order.`
 
 const options = readArguments(usage, {
@@ -36,6 +38,7 @@ const options = readArguments(usage, {
   hours: { type: "string" },
   "power-cuts": { type: "string" },
   failovers: { type: "boolean", default: false },
+  indexes: { type: "boolean", default: false },
   twice: { type: "boolean", default: false },
   from: { type: "string", default: "1" },
   nodes: { type: "string" },
@@ -59,6 +62,7 @@ for (const name of numbers) parseNumber(usage, name, options[name] ?? "0")
 const kind = [
   ...(options["power-cuts"] === undefined ? [] : [".power"]),
   ...(options.failovers ? [".failovers"] : []),
+  ...(options.indexes ? [".indexes"] : []),
   ...(options.nodes === undefined ? [] : [`.n${options.nodes}`]),
   ...(options.ms === undefined ? [] : [`.d${options.ms}`]),
   ...(options.off === undefined ? [] : [`.off-${options.off.split(",").join("-")}`])
@@ -170,7 +174,7 @@ const many = async () => {
   await pool.end()
   // Coverage is required only if all classes of faults are on.
   const isWhole = totals.runs >= 1000 && options.off === undefined && options["power-cuts"] === undefined &&
-    !options.failovers
+    !options.failovers && !options.indexes
   const missing = isWhole ? totals.missing(totals.runs / 100) : []
   if (missing.length > 0) console.log(`too rare: ${missing.join(", ")}`)
   return totals.violations === 0 && missing.length === 0 ? 0 : 1
@@ -185,11 +189,11 @@ const replicas = async () => {
   if (options.replay !== undefined) {
     const seed = parseNumber(usage, "replay", options.replay)
     if (options.deployments) return replayDeployments(seed)
-    return options.bucket ? replayBucket(seed) : replayStorm(seed, founding)
+    return options.bucket ? replayBucket(seed, options.indexes) : replayStorm(seed, founding)
   }
   const range = { from, seeds: Number(seeds), minutes: Number(minutes ?? Infinity) }
   if (options.deployments) return runDeployments(range)
-  return options.bucket ? runBuckets(range) : runStorms({ ...range, foundingOnly: founding })
+  return options.bucket ? runBuckets(range, options.indexes) : runStorms({ ...range, foundingOnly: founding })
 }
 
 const clients = () => {

@@ -49,9 +49,9 @@ export const runStorms = ({ foundingOnly, ...range }) =>
       "timeouts after the first faults"
   })
 
-/** @param {Range} range */
-export const runBuckets = (range) =>
-  runSeeds(range, (seed) => simulateBucket(seed), (reports) => {
+/** @param {Range} range @param {boolean} hasIndexes */
+export const runBuckets = (range, hasIndexes) =>
+  runSeeds(range, (seed) => simulateBucket(seed, undefined, hasIndexes), (reports) => {
     const total = (/** @type {"epochs" | "locks" | "lost"} */ name) => sum(reports.map((report) => report[name]))
     return `${total("epochs")} epochs, ${total("locks")} locks, ${total("lost")} writes lost in takeovers`
   })
@@ -63,8 +63,8 @@ export const runDeployments = (range) =>
 /** @param {number} seed */
 export const replayDeployments = (seed) => report(() => simulateDeployments(seed, 200_000))
 
-/** @param {number} seed */
-export const replayBucket = (seed) => report(() => simulateBucket(seed, 200_000))
+/** @param {number} seed @param {boolean} hasIndexes */
+export const replayBucket = (seed, hasIndexes) => report(() => simulateBucket(seed, 200_000, hasIndexes))
 
 /** Prints the whole timeline if the seed fails. @param {number} seed @param {boolean} foundingOnly */
 export const replayStorm = (seed, foundingOnly) =>

@@ -49,11 +49,12 @@ export class KeyNotFound extends Schema.TaggedError<KeyNotFound>()("KeyNotFound"
 }
 
 /**
- * The request is malformed or too large, or has an unknown option. It was refused before it entered the log.
+ * The request is malformed or too large, or has an unknown option. It has changed nothing.
  *
  * - `tooLarge`: a size limit was exceeded.
  * - `reused`: the sequence number was used for another command, or its outcome was requested before it was executed.
  * - `option`: the name of an option that probably does what was meant; each interface spells it in its own way.
+ * - `duplicate`: another record has the same value in the unique index with these fields.
  * - `denied`: a server refused the caller's credentials, in a call that does not declare the error of this name.
  */
 export class InvalidRequest extends Schema.TaggedError<InvalidRequest>()("InvalidRequest", {
@@ -61,7 +62,8 @@ export class InvalidRequest extends Schema.TaggedError<InvalidRequest>()("Invali
   tooLarge: Schema.optionalKey(Schema.Boolean),
   reused: Schema.optionalKey(Schema.Boolean),
   denied: Schema.optionalKey(Schema.Literals(["Unauthorized", "Forbidden"])),
-  option: Schema.optionalKey(Schema.String)
+  option: Schema.optionalKey(Schema.String),
+  duplicate: Schema.optionalKey(Schema.Array(Schema.String))
 }, { httpApiStatus: httpStatus.InvalidRequest }) {
   [respondable](): Effect.Effect<HttpServerResponse> {
     return answerOf(this)

@@ -18,6 +18,17 @@ export type {
   UpdateResult
 } from "./collections/CollectionCalls.ts"
 export { DecodeFailed } from "./collections/DecodeFailed.ts"
+export type {
+  CollectionIndex,
+  CollectionIndexes,
+  IndexDefinitions,
+  IndexListOptions,
+  IndexRange,
+  IndexTypes,
+  TransactionIndexes,
+  UniqueIndex
+} from "./collections/indexes/IndexCalls.ts"
+export type { AnyIndex } from "./collections/indexes/Lookups.ts"
 export { describeJsonLoss, isPlainObject } from "./collections/Json.ts"
 export { findKeyspace, toKeyspaceField } from "./collections/Keyspace.ts"
 export {
@@ -90,6 +101,8 @@ export { Entry, isKey, Key, keyRule } from "./domain/Entry.ts"
 export { type HostPort, parseEndpoint, parseHostPort } from "./domain/HostPort.ts"
 export { httpStatusOf } from "./domain/HttpStatus.ts"
 export { Address, ClusterId, Incarnation, NodeId, PublicKey, Refusal } from "./domain/Identity.ts"
+export { IndexStatus } from "./domain/indexes/Definition.ts"
+export { findIndexRequest, findIndexStatuses, IndexRequest } from "./domain/indexes/IndexRequest.ts"
 export { LeaseId, maxLeasesAtOnce, Ttl } from "./domain/Lease.ts"
 export { SnapshotProgress } from "./domain/MemberReport.ts"
 export { Member, MemberChange, Standing } from "./domain/Membership.ts"
@@ -125,6 +138,7 @@ export {
   type AnyCall,
   type CallTable,
   describeCollection,
+  describeIndexCalls,
   describeQueue,
   storeCalls,
   wrapCalls

@@ -15,6 +15,16 @@ export type {
   UpdateResult
 } from "./collections/CollectionCalls.ts"
 export { DecodeFailed } from "./collections/DecodeFailed.ts"
+export type {
+  CollectionIndex,
+  CollectionIndexes,
+  IndexDefinitions,
+  IndexListOptions,
+  IndexRange,
+  IndexTypes,
+  TransactionIndexes,
+  UniqueIndex
+} from "./collections/indexes/IndexCalls.ts"
 export * from "./deprecated.ts"
 export {
   type AddMember,

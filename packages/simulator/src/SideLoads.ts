@@ -1,6 +1,8 @@
 /**
- * The clients of a random run whose calls are not in its history: those of leases, tokens, counters and nested txns.
+ * The clients of a random run whose calls are not in its history: those of leases, tokens, counters, nested txns and
+ * indexes.
  */
+import { IndexLoad } from "./indexes/IndexLoad.ts"
 import { CounterLoad } from "./CounterLoad.ts"
 import { LeaseLoad } from "./LeaseLoad.ts"
 import { NestedLoad } from "./NestedLoad.ts"
@@ -14,12 +16,14 @@ export class SideLoads {
   private readonly leases: LeaseLoad
   private readonly counters: CounterLoad | null
   private readonly nested: NestedLoad | null
+  private readonly indexes: IndexLoad | null
   private readonly tokens: TokenLoad | null
 
   constructor(cluster: SimCluster, plan: SimPlan, isLoaded: () => boolean, nextSerial: () => number) {
     this.leases = new LeaseLoad(cluster, plan, isLoaded, nextSerial)
     this.counters = plan.workload.counters === true ? new CounterLoad(cluster, isLoaded) : null
     this.nested = plan.workload.nested === true ? new NestedLoad(cluster, isLoaded) : null
+    this.indexes = plan.workload.indexes === true ? new IndexLoad(cluster, isLoaded, plan.electionTimeoutMs) : null
     this.tokens = plan.workload.tokens === true ? new TokenLoad(cluster, isLoaded) : null
   }
 
@@ -29,12 +33,14 @@ export class SideLoads {
     this.tokens?.start(node, random.fork("tokens"))
     this.counters?.start(node, random.fork("counters"))
     this.nested?.start(node, random.fork("nested"))
+    this.indexes?.start(node, random.fork("indexes"))
   }
 
   /** The load has ended, so everything that expires must end too. */
   awaitEnds(): void {
     this.counters?.judge()
     this.nested?.judge()
+    this.indexes?.judge()
     this.leases.awaitEnds()
   }
 }

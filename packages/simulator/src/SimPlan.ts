@@ -4,6 +4,7 @@
  * Each class of faults is disabled in about half of the runs (swarm testing), because some bugs appear only without
  * certain other faults. Classes can also be disabled by hand to shrink a failure.
  */
+import { withIndexes } from "./indexes/IndexPlan.ts"
 import { ownFeatures, type SettingsInput } from "@distkv/core"
 import { baseline, feature } from "@distkv/core/internal/simulator"
 import type { Workload } from "./clients/SimClient.ts"
@@ -88,6 +89,8 @@ export interface PlanOverrides {
   readonly power?: boolean | undefined
   /** Mostly closed links, under clients of leases and locks. */
   readonly failovers?: boolean | undefined
+  /** A single storm under the clients of indexes. */
+  readonly indexes?: boolean | undefined
 }
 
 /** The classes of a run with power failures: the failures, and faults that leave unfinished work for them. */
@@ -152,7 +155,11 @@ export const isSlow = ({ limits }: SettingsInput): boolean => (limits?.snapshotB
 
 /** Derives a plan from a seed. */
 export const drawPlan = (seed: number, overrides: PlanOverrides = {}): SimPlan =>
-  overrides.failovers === true ? drawFailoverPlan(seed, overrides) : drawGeneralPlan(seed, overrides)
+  overrides.failovers === true
+    ? drawFailoverPlan(seed, overrides)
+    : overrides.indexes === true
+    ? withIndexes(drawGeneralPlan(seed, overrides))
+    : drawGeneralPlan(seed, overrides)
 
 const failoverClasses: ReadonlyArray<FaultClass> = ["kill", "reset"]
 const maybeWithFailovers: ReadonlyArray<FaultClass> = [
@@ -352,11 +359,12 @@ const drawNetwork = (random: Prng, classes: ReadonlySet<FaultClass>, electionTim
 
 /** Encodes a plan as a token: the seed and the overrides. */
 export const tokenOf = ({ overrides, seed }: SimPlan): string => {
-  const { failovers, faultMs, nodes, off, power } = overrides
+  const { failovers, faultMs, indexes, nodes, off, power } = overrides
   return [
     String(seed),
     power === true ? "power" : "",
     failovers === true ? "failovers" : "",
+    indexes === true ? "indexes" : "",
     nodes === undefined ? "" : `n${nodes}`,
     faultMs === undefined ? "" : `d${faultMs}`,
     off === undefined || off.length === 0 ? "" : `off-${off.join("-")}`
@@ -371,8 +379,7 @@ export const planOf = (token: string): SimPlan => {
   for (const part of parts) {
     if (/^n\d+$/.test(part)) overrides = { ...overrides, nodes: Number(part.slice(1)) }
     else if (/^d\d+$/.test(part)) overrides = { ...overrides, faultMs: Number(part.slice(1)) }
-    else if (part === "power") overrides = { ...overrides, power: true }
-    else if (part === "failovers") overrides = { ...overrides, failovers: true }
+    else if (["power", "failovers", "indexes"].includes(part)) overrides = { ...overrides, [part]: true }
     else if (part.startsWith("off-")) overrides = { ...overrides, off: part.slice(4).split("-").map(classOf) }
     else throw new Error(`the replay token has an unknown part "${part}"`)
   }

@@ -1,12 +1,13 @@
 /** Tells which calls can be repeated, and which need a leader. */
-import { findClaim, type IdempotencyKey, type Op, type Txn } from "@distkv/core/internal/contract"
+import { findClaim, findIndexRequest, type IdempotencyKey, type Op, type Txn } from "@distkv/core/internal/contract"
 import type { Call } from "./Call.ts"
 import { type CallKind, callRows } from "./Rows.ts"
 
 const isRead = (op: Op): boolean => "get" in op || "list" in op
 
 export const onlyReads = (txn: Txn): boolean =>
-  findClaim(txn) === undefined && (txn.then?.every(isRead) ?? true) && (txn.else?.every(isRead) ?? true)
+  findClaim(txn) === undefined && (findIndexRequest(txn)?.action ?? "inspect") === "inspect" &&
+  (txn.then?.every(isRead) ?? true) && (txn.else?.every(isRead) ?? true)
 
 const hasRevision = (op: Op): boolean => ("get" in op ? op.get : "list" in op ? op.list : {}).atRevision !== undefined
 

@@ -162,7 +162,8 @@ export class Pending<L extends Probed> {
   conclude(failure: Failure | null): Failure {
     const { doubt, key } = this
     // The session has recorded these answers, so every other attempt gets them too.
-    const isRecorded = key !== undefined && recorded.has(failure?._tag)
+    const isRecorded = key !== undefined &&
+      (recorded.has(failure?._tag) || (failure?._tag === "InvalidRequest" && failure.duplicate !== undefined))
     if (doubt === null || isRecorded) {
       return failure ?? new DeadlineExceeded({ message: "the deadline passed before the call could be sent" })
     }

@@ -88,7 +88,8 @@ const fieldsOf = (error: ServiceError): string => {
       return `,"key":${JSON.stringify(error.key)},"revision":"${error.revision}"`
     case "InvalidRequest":
       return (error.tooLarge === true ? ',"tooLarge":true' : "") + (error.reused === true ? ',"reused":true' : "") +
-        (error.option === undefined ? "" : `,"option":${JSON.stringify(error.option)}`)
+        (error.option === undefined ? "" : `,"option":${JSON.stringify(error.option)}`) +
+        (error.duplicate === undefined ? "" : `,"duplicate":${JSON.stringify(error.duplicate)}`)
     case "CompareFailed": {
       const current = error.current === null
         ? "null"
@@ -166,6 +167,7 @@ const OutcomeUnknownJson = Schema.Struct({
   sequence: Schema.optionalKey(Schema.String)
 })
 const SessionExpiredJson = Schema.Struct({ session: Schema.String, sequence: Schema.String })
+const DuplicateJson = Schema.Struct({ duplicate: Schema.Array(Schema.String) })
 const CompactedJson = Schema.Struct({ compactRevision: RevisionText })
 const LeaseErrorJson = Schema.Struct({ lease: LeaseText })
 const OverloadedJson = Schema.Struct({ retryAfterMs: Schema.Int, reason: Schema.optionalKey(Schema.String) })
@@ -197,7 +199,8 @@ const makeError = (problem: typeof ProblemJson.Type): ServiceError | undefined =
         message,
         ...(problem.tooLarge === true ? { tooLarge: true } : {}),
         ...(problem.reused === true ? { reused: true } : {}),
-        ...(typeof problem.option === "string" ? { option: problem.option } : {})
+        ...(typeof problem.option === "string" ? { option: problem.option } : {}),
+        ...decodeFields(DuplicateJson, problem)
       })
     case "CompareFailed": {
       const fields = decodeFields(CompareFailedJson, problem)

@@ -3,8 +3,12 @@ import {
   type Comparison,
   type Entry,
   findClaim,
+  findIndexRequest,
+  findIndexStatuses,
   type Guard,
   type IncrementOp,
+  IndexRequest,
+  IndexStatus,
   InvalidRequest,
   JobClaim,
   Key,
@@ -96,11 +100,12 @@ const UnchangedJson = Schema.Struct({
   count: Schema.Int
 })
 
-/** Only our own recipes send a claim or the guard for an unchanged range, so the description of the API omits them. */
+/** Only our own recipes send the further fields and the guard for an unchanged range, so the API's description omits them. */
 const WholeTxnJson = Schema.Struct({
   ...TxnJson.fields,
   if: Schema.optionalKey(Schema.Array(Schema.Union([...GuardJson.members, UnchangedJson]))),
-  claim: Schema.optionalKey(JobClaim)
+  claim: Schema.optionalKey(JobClaim),
+  index: Schema.optionalKey(IndexRequest)
 })
 
 const decode = Schema.decodeUnknownResult(WholeTxnJson, { onExcessProperty: "error" })
@@ -160,6 +165,9 @@ const claimed: object = {
   after: Schema.optionalKey(Schema.Array(Schema.String))
 }
 
+/** The result of a txn about indexes has this field. */
+const inspected: object = { indexes: Schema.optionalKey(Schema.Array(IndexStatus)) }
+
 /** The responses of the executed branch. That to a `get` is the entry, or null. */
 export const TxnResultJson = Schema.Struct({
   succeeded: Schema.Boolean,
@@ -180,6 +188,9 @@ export const TxnResultJson = Schema.Struct({
     ])
   )
 })
+
+/** The same as a client reads it. */
+export const WholeTxnResultJson = Schema.Struct({ ...TxnResultJson.fields, ...inspected })
 
 const encoder = new TextEncoder()
 
@@ -209,6 +220,7 @@ export const txnText = (txn: Txn): string =>
     then: txn.then?.map(opJson),
     else: txn.else?.map(opJson),
     claim: findClaim(txn),
+    index: findIndexRequest(txn),
     grant: txn.grant && { id: txn.grant.id, ttl: Math.ceil(millisOf(txn.grant.ttl)) }
   })
 
@@ -232,8 +244,11 @@ const responseText = (response: TxnResponse): string => {
 }
 
 /** Encodes the result of a transaction. `toTxnResult` converts what `TxnResultJson` has decoded. */
-export const txnResultText = ({ responses, revision, succeeded }: TxnResult): string =>
-  `{"succeeded":${succeeded},"revision":"${revision}","responses":[${responses.map(responseText).join(",")}]}`
+export const txnResultText = (result: TxnResult): string => {
+  const [{ responses, revision, succeeded }, indexes] = [result, findIndexStatuses(result)]
+  return `{"succeeded":${succeeded},"revision":"${revision}","responses":[${responses.map(responseText).join(",")}]` +
+    (indexes === undefined ? "}" : `,"indexes":${JSON.stringify(indexes)}}`)
+}
 
 const toPrevious = (previous: EntryJson | null | undefined) =>
   previous === undefined ? {} : { previous: previous === null ? null : toEntry(previous) }
@@ -247,8 +262,7 @@ const toResponse = (json: (typeof TxnResultJson.Type)["responses"][number]): Txn
   return "previous" in json ? { deleted: json.deleted, ...toPrevious(json.previous) } : json as TxnResponse
 }
 
-export const toTxnResult = ({ responses, revision, succeeded }: typeof TxnResultJson.Type): TxnResult => ({
-  succeeded,
-  revision,
+export const toTxnResult = ({ responses, ...rest }: typeof TxnResultJson.Type): TxnResult => ({
+  ...rest,
   responses: responses.map(toResponse)
 })

@@ -28,7 +28,7 @@ import { Result, Schema } from "effect"
 import { onlyReads } from "../calls/Kinds.ts"
 import { toBase64 } from "../contract/Base64.ts"
 import { idempotencyHeaders } from "../contract/Idempotency.ts"
-import { toTxnResult, TxnResultJson, txnText } from "../contract/TxnWire.ts"
+import { toTxnResult, WholeTxnResultJson, txnText } from "../contract/TxnWire.ts"
 import {
   DeleteJson,
   DeleteRangeJson,
@@ -210,7 +210,7 @@ export const deleteRange = (
     decode: decodeDeleteRange
   }
 
-const decodeTxn = decodeJson(TxnResultJson)
+const decodeTxn = decodeJson(WholeTxnResultJson)
 
 export const txn = (given: Txn, once: Once): Operation<TxnResult> => ({
   kind: onlyReads(given) ? "read" : classifyWrite(once),

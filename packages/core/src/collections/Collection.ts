@@ -1,13 +1,16 @@
 /** Typed values below a prefix, built on the calls of `DistKv`, so that nodes and remote clients share them. */
-import { Effect, Exit, Option, Schema } from "effect"
-import { DistKv } from "../DistKv.ts"
-import { InvalidRequest } from "../DistKvError.ts"
+import type { IndexDefinitions, IndexTypes } from "./indexes/IndexCalls.ts"
+import { IndexSet } from "./indexes/IndexSet.ts"
+import { makeIndexes, withIndexSlipChecks } from "./indexes/Lookups.ts"
+import { Effect, Exit, Option, Record, Schema, Stream } from "effect"
+import { type CallOptions, DistKv, type LeaseOption } from "../DistKv.ts"
+import { InvalidRequest, type ReadError } from "../DistKvError.ts"
 import { capture } from "../domain/calls/Capture.ts"
 import { checkOptions, refuse, schemaRule } from "../recipes/Arguments.ts"
 import { type LiveDecoder, openCopy, viewMap, viewValue } from "../recipes/live/Live.ts"
 import { capturing } from "../requests/CapturedCalls.ts"
 import { checkBound, type Checked, checkFlag, invalid } from "../requests/Checks.ts"
-import { describeCollection } from "../requests/slips/Accesses.ts"
+import { type AnyCall, describeCollection } from "../requests/slips/Accesses.ts"
 import { withSlipChecks } from "../requests/slips/FiberCalls.ts"
 import { learnStore } from "../requests/StoreIdentity.ts"
 import { Guard, Op } from "../Txn.ts"
@@ -16,7 +19,7 @@ import type { CollectionCalls } from "./CollectionCalls.ts"
 import { copyValue } from "./Copy.ts"
 import { Keyspace, toKeyspaceField } from "./Keyspace.ts"
 import { optionNames } from "./Options.ts"
-import { entries, list, watch } from "./Ranges.ts"
+import { entries, getMany, list, watch } from "./Ranges.ts"
 import { UnknownFields } from "./UnknownFields.ts"
 import { update } from "./Update.ts"
 
@@ -24,13 +27,13 @@ import { update } from "./Update.ts"
  * The keys below a prefix, with values of type `A`. All keys in arguments and results are relative to the prefix. A
  * value that does not encode is refused with `InvalidRequest`.
  */
-export interface Collection<A, In = A> extends CollectionCalls<A, In> {}
+export interface Collection<A, In = A, Indexes = unknown> extends CollectionCalls<A, In, Indexes> {}
 
 type Store = DistKv["Service"]
 
 /** An operation cannot fail, so it carries the error in place of its value, and the txn fails with that. */
-const encodeNow = <A, In>(keys: Keyspace<A, In>, key: string, value: In): Uint8Array => {
-  const encoded = keys.encodeNow(key, value)
+const encodeNow = <A, In>(keys: Keyspace<A, In>, key: string, value: In, options?: LeaseOption): Uint8Array => {
+  const encoded = Effect.flatMapEager(keys.checkLease(options), () => keys.encodeNow(key, value))
   const carried = Exit.isExit(encoded)
     ? Option.getOrElse(Exit.getSuccess(encoded), () => Option.getOrThrow(Exit.findErrorOption(encoded)))
     : invalid(
@@ -47,7 +50,7 @@ const makeTxnParts = <A, In>(
   present: (key) => Guard.present(keys.toFull(key)),
   unchanged: ({ key, modRevision }) => Guard.modRevision(keys.toFull(key), "=", modRevision),
   op: {
-    set: (key, value, options) => Op.set(keys.toFull(key), encodeNow(keys, key, value), options),
+    set: (key, value, options) => Op.set(keys.toFull(key), encodeNow(keys, key, value, options), options),
     delete: (key) => Op.delete(keys.toFull(key)),
     get: (key, options) => Op.get(keys.toFull(key), options),
     list: (options = {}) => Op.list(keys.toFullRange(capture(options)))
@@ -74,7 +77,71 @@ const makeLiveParts = <A, In>(kv: Store, keys: Keyspace<A, In>): Pick<Collection
   }
 }
 
+type Reads<A, In> = Pick<
+  Collection<A, In>,
+  "get" | "getEntry" | "getMany" | "list" | "entries" | "watch" | "live" | "liveMap"
+>
+
+const makeReads = <A, In>(kv: Store, keys: Keyspace<A, In>): Reads<A, In> => {
+  const getEntry: Collection<A, In>["getEntry"] = (key, options) =>
+    Effect.matchEffect(kv.get(keys.toFull(key), options), {
+      onSuccess: (entry) => Effect.asSome(keys.decode(entry)),
+      onFailure: (error) => error._tag === "KeyNotFound" ? Effect.succeedNone : Effect.fail(error)
+    })
+  return {
+    getEntry,
+    get: (key, options) => Effect.map(getEntry(key, options), Option.map(({ value }) => value)),
+    getMany: ((many, options) => getMany(kv, keys, capture(many), capture(options))) as Reads<A, In>["getMany"],
+    list: ((options) => list(kv, keys, capture(options))) as Reads<A, In>["list"],
+    entries: (options) => entries(kv, keys, capture(options)),
+    watch: (options) => watch(kv, keys, capture(options)),
+    ...makeLiveParts(kv, keys)
+  }
+}
+
+/** Each read begins the declaration of the indexes, and does not wait for it. */
+const declaringFirst = <A, In>(reads: Reads<A, In>, { declare }: IndexSet): Reads<A, In> =>
+  Record.map(reads as unknown as Record<string, AnyCall>, (call): AnyCall => (...args) => {
+    const made = call(...args) as Effect.Effect<unknown> | Stream.Stream<unknown>
+    return Effect.isEffect(made) ? Effect.andThen(declare, made) : Stream.onStart(made, declare)
+  }) as unknown as Reads<A, In>
+
+const makeWrites = <A, In>(kv: Store, keys: Keyspace<A, In>): Pick<Collection<A, In>, "set" | "update" | "delete"> => {
+  const { indexes } = keys
+  const inTurn = <Options extends CallOptions | undefined, B, E>(
+    key: string,
+    isDelete: boolean,
+    options: Options,
+    write: (options: Options) => Effect.Effect<B, E>
+  ): Effect.Effect<B, E | ReadError> =>
+    indexes === null ? write(options) : indexes.whenWritable(key, isDelete, options, write)
+  return {
+    set: (key, value, given) => {
+      const options = capture(given)
+      return Effect.flatMapEager(checkOptions(options, optionNames.set), () => keys.checkLease(options)).pipe(
+        Effect.andThen(keys.encode(key, value)),
+        Effect.flatMap((bytes) => inTurn(key, false, options, (rest) => kv.set(keys.toFull(key), bytes, rest)))
+      )
+    },
+    update: ((key, f, given) => {
+      const initial = copyValue(given?.initial)
+      const options = initial === undefined ? capture(given) : { ...capture(given), initial }
+      return Effect.flatMapEager(
+        keys.checkLease(options),
+        () => inTurn(key, false, options, (rest) => update(kv, keys, key, f, rest))
+      )
+    }) as Collection<A, In>["update"],
+    delete: capturing((key, options) =>
+      Effect.flatMap(
+        checkOptions(options, optionNames.delete),
+        () => inTurn(key, true, options, (rest) => kv.delete(keys.toFull(key), rest))
+      )
+    )
+  }
+}
+
 interface Settings {
+  readonly indexes?: unknown
   readonly format?: ValueFormat | undefined
   readonly keepUnknownFields?: boolean | undefined
 }
@@ -94,35 +161,16 @@ export const makeCollection = <A, In>(
   const isJson = (settings?.format ?? "json") === "json"
   if (keeps && !isJson) return invalid('keepUnknownFields needs the format "json"')
   const seeksFields = isJson && codec.isSame !== undefined && settings?.keepUnknownFields !== false
-  const keys = new Keyspace(prefix, codec, seeksFields ? new UnknownFields(kv, prefix, codec, keeps) : null)
-  const getEntry: Collection<A, In>["getEntry"] = (key, options) =>
-    Effect.matchEffect(kv.get(keys.toFull(key), options), {
-      onSuccess: (entry) => Effect.asSome(keys.decode(entry)),
-      onFailure: (error) => error._tag === "KeyNotFound" ? Effect.succeedNone : Effect.fail(error)
-    })
+  const indexes = IndexSet.make(kv, prefix, settings?.indexes, isJson)
+  if (indexes instanceof InvalidRequest) return indexes
+  const keys = new Keyspace(prefix, codec, seeksFields ? new UnknownFields(kv, prefix, codec, keeps) : null, indexes)
+  const reads = makeReads(kv, keys)
   return {
     prefix,
     key: (key) => keys.toFull(key),
-    getEntry,
-    get: (key, options) => Effect.map(getEntry(key, options), Option.map(({ value }) => value)),
-    set: (key, value, given) => {
-      const options = capture(given)
-      return checkOptions(options, optionNames.set).pipe(
-        Effect.andThen(keys.encode(key, value)),
-        Effect.flatMap((bytes) => kv.set(keys.toFull(key), bytes, options))
-      )
-    },
-    update: ((key, f, given) => {
-      const initial = copyValue(given?.initial)
-      return update(kv, keys, key, f, initial === undefined ? capture(given) : { ...capture(given), initial })
-    }) as Collection<A, In>["update"],
-    delete: capturing((key, options) =>
-      Effect.flatMap(checkOptions(options, optionNames.delete), () => kv.delete(keys.toFull(key), options))
-    ),
-    list: ((options) => list(kv, keys, capture(options))) as Collection<A, In>["list"],
-    entries: (options) => entries(kv, keys, capture(options)),
-    watch: (options) => watch(kv, keys, capture(options)),
-    ...makeLiveParts(kv, keys),
+    ...indexes === null ? reads : declaringFirst(reads, indexes),
+    index: makeIndexes(keys),
+    ...makeWrites(kv, keys),
     ...makeTxnParts(keys),
     ...toKeyspaceField(keys),
     decode: (entry) => keys.decode({ ...entry, value: capture(entry.value) }),
@@ -141,26 +189,38 @@ export const Collection: {
   /**
    * The keys below `prefix`, with values of a Schema. They are stored as JSON, unless `format` is `text` or `bytes`.
    * The Schema must then encode to a string or a `Uint8Array`. With `keepUnknownFields`, `update` and transactions keep
-   * the stored fields that the Schema lacks. If it is not given, they drop them, with a warning.
+   * the stored fields that the Schema lacks. If it is not given, they drop them, with a warning. `indexes` names
+   * fields of the encoded value, and the first call declares them to the store.
    */
-  readonly make: <A, RD = never, RE = never, Format extends ValueFormat = "json">(
+  readonly make: <
+    A,
+    RD = never,
+    RE = never,
+    Format extends ValueFormat = "json",
+    Encoded = unknown,
+    const Definitions extends IndexDefinitions<NoInfer<Encoded>> = never
+  >(
     prefix: string,
-    schema: Schema.Codec<A, Stored[NoInfer<Format>], RD, RE>,
-    options?: { readonly format?: Format | undefined; readonly keepUnknownFields?: boolean | undefined }
-  ) => Effect.Effect<Collection<A>, InvalidRequest, DistKv | RD | RE>
+    schema: Schema.Codec<A, Stored[NoInfer<Format>], RD, RE> & { readonly Encoded: Encoded },
+    options?: {
+      readonly format?: Format | undefined
+      readonly keepUnknownFields?: boolean | undefined
+      readonly indexes?: Definitions | undefined
+    }
+  ) => Effect.Effect<Collection<A, A, IndexTypes<Encoded, Definitions>>, InvalidRequest, DistKv | RD | RE>
 } = {
   make: Effect.fnUntraced(function*<A, RD, RE>(
     prefix: string,
     schema: Schema.Codec<A, unknown, RD, RE>,
     options?: Settings
   ) {
-    yield* checkOptions(options, ["format", "keepUnknownFields"])
+    yield* checkOptions(options, ["format", "keepUnknownFields", "indexes"])
     if (!Schema.isSchema(schema)) return yield* refuse(`the second argument ${schemaRule}`)
     const codec = schemaCodec<A, RD | RE>(schema, options?.format ?? "json", yield* Effect.context<RD | RE>())
     const kv = yield* Effect.tap(DistKv, learnStore)
     const collection = codec instanceof InvalidRequest ? codec : makeCollection(kv, prefix, codec, options)
-    return collection instanceof InvalidRequest
-      ? yield* collection
-      : withSlipChecks(kv, collection, describeCollection(prefix))
+    if (collection instanceof InvalidRequest) return yield* collection
+    const index = withIndexSlipChecks(kv, prefix, collection.index) as never
+    return withSlipChecks(kv, { ...collection, index }, describeCollection(prefix))
   })
 }

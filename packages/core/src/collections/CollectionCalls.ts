@@ -1,4 +1,5 @@
 /** Collections, as their callers see them. See `docs/guides/collections.md`. */
+import type { CollectionIndexes } from "./indexes/IndexCalls.ts"
 import type { Effect, Option, Scope, Stream } from "effect"
 import type {
   AtRevision,
@@ -119,7 +120,7 @@ export type CollectionMessage<A> =
 export type UpdateError = Exclude<WriteError, CompareFailed> | LeaseNotFound | DecodeFailed
 
 /** The members of `Collection`. */
-export interface CollectionCalls<A, In> {
+export interface CollectionCalls<A, In, Indexes = unknown> {
   readonly prefix: string
   /** The key in the store, for the calls of `DistKv`. */
   readonly key: (key: string) => string
@@ -132,6 +133,13 @@ export interface CollectionCalls<A, In> {
     key: string,
     options?: ReadOptions & AtRevision<At>
   ) => Effect.Effect<Option.Option<CollectionEntry<A> & ReadInfo>, ReadError | DecodeFailed | IfPast<At>>
+  /** The values of up to 1,000 keys at one revision, in their order. Together, they may have 16 MiB. */
+  readonly getMany: <At extends number | undefined = undefined>(
+    keys: ReadonlyArray<string>,
+    options?: ReadOptions & AtRevision<At>
+  ) => Effect.Effect<ReadonlyArray<Option.Option<A>>, ReadError | DecodeFailed | IfPast<At>>
+  /** The indexes of the option `indexes`, by their names. */
+  readonly index: CollectionIndexes<A, Indexes>
   readonly set: <Id extends number | undefined = undefined>(
     key: string,
     value: In,

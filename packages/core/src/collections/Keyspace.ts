@@ -1,4 +1,6 @@
 /** Translates between the keys and values of a collection and those of the store. */
+import type { LeaseOption } from "../DistKv.ts"
+import type { IndexSet } from "./indexes/IndexSet.ts"
 import { Effect, Predicate } from "effect"
 import type { InvalidRequest } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
@@ -20,10 +22,12 @@ export const findKeyspace = <A, In>(collection: unknown): Keyspace<A, In> | unde
 
 export class Keyspace<A, In> {
   readonly prefix: string
+  readonly indexes: IndexSet | null
   private readonly codec: Codec<A, In>
   private readonly unknownFields: UnknownFields<A, In> | null
 
-  constructor(prefix: string, codec: Codec<A, In>, unknownFields: UnknownFields<A, In> | null) {
+  constructor(prefix: string, codec: Codec<A, In>, unknownFields: UnknownFields<A, In> | null, indexes: IndexSet | null) {
+    this.indexes = indexes
     this.prefix = prefix
     this.codec = codec
     this.unknownFields = unknownFields
@@ -56,7 +60,13 @@ export class Keyspace<A, In> {
       unknownFields !== null && replaced !== undefined && "bytes" in replaced
         ? unknownFields.encode(given, replaced)
         : codec.encode(given, replaced)
-    return this.nameKey(key, runCodec(encode, value))
+    return this.finish(key, runCodec(encode, value))
+  }
+
+  checkLease(options: LeaseOption | undefined): Effect.Effect<void, InvalidRequest> {
+    return this.indexes === null || options?.lease === undefined ? Effect.void : Effect.fail(invalid(
+      `the collection ${JSON.stringify(this.prefix)} has indexes, and a record on a lease would be in none: use ttl`
+    ))
   }
 
   /** Call it before a function gets a value that it may replace. */
@@ -71,12 +81,14 @@ export class Keyspace<A, In> {
 
   /** Returns an `Exit` unless the codec has to wait. */
   encodeNow(key: string, value: In): Effect.Effect<Uint8Array, InvalidRequest> {
-    return this.nameKey(key, runCodec(this.codec.encodeNow ?? this.codec.encode, value))
+    return this.finish(key, runCodec(this.codec.encodeNow ?? this.codec.encode, value))
   }
 
-  private nameKey(key: string, encoded: Effect.Effect<Uint8Array, string>): Effect.Effect<Uint8Array, InvalidRequest> {
+  /** Adds the check of unique fields, and names the key in an error. */
+  private finish(key: string, encoded: Effect.Effect<Uint8Array, string>): Effect.Effect<Uint8Array, InvalidRequest> {
+    const { codec, indexes } = this
     return Effect.mapErrorEager(
-      encoded,
+      indexes === null ? encoded : Effect.flatMapEager(encoded, (bytes) => indexes.checkNormalized(codec, bytes)),
       (reason) => invalid(`the value for ${JSON.stringify(this.toFull(key))} does not encode: ${reason}`)
     )
   }

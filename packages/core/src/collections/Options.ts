@@ -6,8 +6,9 @@ const range = ["prefix", "from", "to"]
 const entries = [...callNames, ...range, "after", "reverse", "consistency", "minRevision", "atRevision", "onInvalid"]
 
 export const optionNames: Readonly<
-  Record<"set" | "update" | "delete" | "entries" | "list" | "watch" | "live", ReadonlyArray<string>>
+  Record<"getMany" | "set" | "update" | "delete" | "entries" | "list" | "watch" | "live", ReadonlyArray<string>>
 > = {
+  getMany: [...callNames, "consistency", "minRevision", "atRevision"],
   set: [...writeNames, ...attachNames, "ifRevision"],
   update: [...callNames, ...attachNames, "initial"],
   delete: [...writeNames, "ifRevision"],

@@ -1,6 +1,6 @@
-/** A collection's `list`, `entries` and `watch`. */
-import { Effect, Exit, Predicate, Stream } from "effect"
-import type { DistKv, ListResult, WatchEvent, WatchMessage } from "../DistKv.ts"
+/** A collection's `getMany`, `list`, `entries` and `watch`. */
+import { Effect, Exit, Option, Predicate, Stream } from "effect"
+import type { AtRevision, DistKv, ListResult, ReadOptions, WatchEvent, WatchMessage } from "../DistKv.ts"
 import type { Compacted, InvalidRequest, ReadError } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { checkOptions, refuse } from "../recipes/Arguments.ts"
@@ -21,7 +21,7 @@ type Store = DistKv["Service"]
 type OnInvalid = CollectionEntriesOptions["onInvalid"]
 
 export const checkRangeOptions = (
-  options: CollectionEntriesOptions,
+  options: Pick<CollectionEntriesOptions, "onInvalid">,
   names: ReadonlyArray<string>
 ): Effect.Effect<void, InvalidRequest> =>
   Effect.flatMapEager(
@@ -87,14 +87,31 @@ export const list = Effect.fnUntraced(function*<A, In>(
   return yield* decodePage(keys, yield* kv.list(keys.toFullRange(range)), onInvalid)
 })
 
+/** A page of an index has its own `next`. */
 export const decodePage = Effect.fnUntraced(function*<A, In>(
   keys: Keyspace<A, In>,
-  page: ListResult,
+  page: ListResult & { readonly next?: string },
   onInvalid: OnInvalid
 ): Effect.fn.Return<CollectionPage<A>, DecodeFailed> {
-  const last = page.more ? page.entries.at(-1) : undefined
+  const last = page.more && page.next === undefined ? page.entries.at(-1) : undefined
   const entries = yield* decodeAll(keys, page.entries, onInvalid)
   return { ...page, entries, ...last !== undefined && { next: keys.toRelative(last.key) } }
+})
+
+export const getMany = Effect.fnUntraced(function*<A, In>(
+  kv: Store,
+  keys: Keyspace<A, In>,
+  relative: ReadonlyArray<string>,
+  options?: ReadOptions & AtRevision
+): Effect.fn.Return<ReadonlyArray<Option.Option<A>>, ReadError | Compacted | DecodeFailed> {
+  yield* checkOptions(options, optionNames.getMany)
+  if (!Array.isArray(relative)) return yield* refuse("getMany needs an array of keys")
+  if (relative.length === 0) return []
+  const found = yield* kv.getMany(relative.map((key: string) => keys.toFull(key)), options)
+  return yield* Effect.forEach(
+    found.entries,
+    (entry) => entry === null ? Effect.succeedNone : Effect.map(keys.decode(entry), ({ value }) => Option.some(value))
+  )
 })
 
 export const entries = <A, In>(

@@ -1,4 +1,5 @@
 /** The commands of the replicated state machine, and the outcomes of applying them: equal on every node. */
+import { IndexFlaw, indexNumbers, IndexSpec, maxIndexStep } from "./indexes/Definition.ts"
 import { Schema } from "effect"
 import { JobClaim } from "./calls/JobClaim.ts"
 import { Forks, NestedSteps } from "./calls/NestedTxn.ts"
@@ -37,6 +38,9 @@ export type SessionOwner = typeof SessionOwner.Type
 const Grant = Schema.Struct({ lease: LeaseId, ttl: Ttl, owner: Schema.NullOr(LeaseOwner) })
 export type Grant = typeof Grant.Type
 
+const IndexId = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }))
+const IndexStep = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: maxIndexStep }))
+
 /**
  * A command. One that changes at least one entry raises the store's revision by exactly 1. Each has a file in
  * `store/commands`.
@@ -67,6 +71,8 @@ export type Grant = typeof Grant.Type
  *   `most` keys whose time is over.
  * - `MarkLeases`: leaders have served for `servedMs` in all. No keep-alive has reached the leases `marked` in this
  *   term, and one has reached those `cleared`.
+ * - `DeclareIndex`, `DropIndex`: begin to fill or to drop an index. A leader continues with `AdvanceIndex`. Each step
+ *   takes at most `most` keys.
  */
 export const Command = Schema.TaggedUnion({
   NoOp: {},
@@ -125,7 +131,10 @@ export const Command = Schema.TaggedUnion({
     servedMs: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })),
     marked: Schema.Array(LeaseId).check(Schema.isMaxLength(maxLeasesAtOnce)),
     cleared: Schema.Array(LeaseId).check(Schema.isMaxLength(maxLeasesAtOnce))
-  }
+  },
+  DeclareIndex: { spec: IndexSpec, most: IndexStep },
+  DropIndex: { id: IndexId, prefix: Key },
+  AdvanceIndex: { id: IndexId, drops: Schema.Boolean, most: IndexStep }
 })
 export type Command = typeof Command.Type
 export type CommandOf<Tag extends Command["_tag"]> = Extract<Command, { readonly _tag: Tag }>
@@ -150,7 +159,10 @@ export const commandKind: Readonly<Record<Command["_tag"], number>> = {
   OpenOwnedSession: 22,
   GuardedTxn: 10,
   NestedTxn: 23,
-  MarkLeases: 24
+  MarkLeases: 24,
+  DeclareIndex: 25,
+  DropIndex: 26,
+  AdvanceIndex: 27
 }
 
 const count = Schema.Int.check(Schema.isGreaterThanOrEqualTo(0))
@@ -195,7 +207,13 @@ export const Outcome = Schema.TaggedUnion({
   Compacted: { revision: Revision, compactRevision: Revision },
   Future: { revision: Revision },
   LeaseNotFound: { revision: Revision },
-  LeaseExists: { revision: Revision }
+  LeaseExists: { revision: Revision },
+  /** A refusal by the indexes. `index` is the id modulo `indexNumbers`, or 0 if no single index is the cause. */
+  IndexRefused: {
+    revision: Revision,
+    index: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: indexNumbers - 1 })),
+    flaw: IndexFlaw
+  }
 })
 export type Outcome = typeof Outcome.Type
 
@@ -229,7 +247,8 @@ export const outcomeFormat: Readonly<Record<FormatName, OutcomeFormat>> = {
   LeaseNotFound: { reply: 24, row: 20, holds: "revision" },
   LeaseExists: { reply: 25, row: 21, holds: "revision" },
   TxnDone: { reply: 17, row: 13, holds: "number" },
-  TxnRefused: { reply: 18, row: 14, holds: "number" }
+  TxnRefused: { reply: 18, row: 14, holds: "number" },
+  IndexRefused: { reply: 26, row: 22, holds: "number" }
 }
 
 export const formatOf = (outcome: Outcome): OutcomeFormat =>
@@ -252,11 +271,13 @@ export const outcomeOfRow = (row: number): FormatName => byRow.get(row) ?? "Seal
 
 /** The flaws of a `set` in the order of their numbers. */
 const flaws = SetFlaw.literals
+const indexFlaws = IndexFlaw.literals
 
-/** The highest number in an outcome of a txn. */
+/** The highest number in an outcome that packs several into it. */
 export const maxNumberIn: Readonly<Partial<Record<FormatName, number>>> = {
   TxnDone: 2 * maxTxnEntries + 1,
-  TxnRefused: 2 * flaws.length * maxWideTxnOperations - 1
+  TxnRefused: 2 * flaws.length * maxWideTxnOperations - 1,
+  IndexRefused: indexFlaws.length * indexNumbers - 1
 }
 
 /**
@@ -278,6 +299,8 @@ export const numberIn = (outcome: Outcome): number => {
       return 2 * outcome.deleted + (outcome.succeeded ? 1 : 0)
     case "TxnRefused":
       return 2 * (flaws.length * outcome.place + flaws.indexOf(outcome.flaw)) + (outcome.succeeded ? 1 : 0)
+    case "IndexRefused":
+      return indexFlaws.length * outcome.index + indexFlaws.indexOf(outcome.flaw)
     default:
       return 0
   }
@@ -330,6 +353,10 @@ export const outcomeFrom = (
       const rest = Math.floor(number / 2)
       const flaw = flaws[rest % flaws.length]!
       return { _tag: name, revision, succeeded: number % 2 === 1, place: Math.floor(rest / flaws.length), flaw }
+    }
+    case "IndexRefused": {
+      const flaw = indexFlaws[number % indexFlaws.length]!
+      return { _tag: name, revision, index: Math.floor(number / indexFlaws.length), flaw }
     }
     default:
       return { _tag: name, revision }

@@ -96,7 +96,7 @@ export const ownFeatures: number = Object.values(feature).reduce((all, bit) => a
  *   read.
  * - Level 4 is txns with more than 128 guards or operations, and all else that 0.7.0 cannot read.
  * - Level 5 is the first index of each recent term, in the state and in `SnapshotPiece`, the command
- *   `MarkLeases`, and all else that 0.8.0 cannot read.
+ *   `MarkLeases`, indexes, and all else that 0.8.0 cannot read.
  */
 export const releaseOfLevel: ReadonlyArray<string> = ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"]
 

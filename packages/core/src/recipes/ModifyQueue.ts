@@ -55,6 +55,8 @@ export class ModifyQueue {
   private known: Known | null = null
   /** Guards that failed in a row. */
   private failures = 0
+  /** The calls of a refused write. Each gets a write of its own, which shows whether it is at fault. */
+  private suspects: ReadonlySet<ModifyCall> = new Set()
   /** All writes so far. */
   private writes = 0
   /** The duration of the last write. */
@@ -161,7 +163,8 @@ export class ModifyQueue {
 
   /** Collects decisions. It waits for the first call up to the deadline, and for further ones up to `writeAt`. */
   private gather(known: Known, writeAt: number, until: number, begun?: Shared): Effect.Effect<Shared> {
-    const shared = changeTogether(this.taken, this.key, known.entry, this.valueBytes, begun)
+    const calls = this.suspects.has(this.taken[0]!) ? this.taken.slice(0, 1) : this.taken
+    const shared = changeTogether(calls, this.key, known.entry, this.valueBytes, begun)
     const { decisions: { length }, pending } = shared
     const call = this.taken[length]
     if (pending === undefined || call === undefined || call.isOver) return Effect.succeed(shared)
@@ -239,8 +242,13 @@ export class ModifyQueue {
         if (!isComplete) yield* this.read("linearizable", until)
       } else {
         const changing = decisions.filter((decision) => decision.change !== null).map(({ call }) => call)
+        const { failure } = written
+        // An index may refuse a field that an earlier call has set.
+        if (changing.length > 1 && failure._tag === "InvalidRequest" && failure.tooLarge !== true) {
+          return void (this.suspects = new Set(changing))
+        }
         // Only the last call's value and lease reached the store.
-        const { _tag } = written.failure
+        const { _tag } = failure
         const isInvalid = _tag === "InvalidRequest" || _tag === "LeaseNotFound"
         return this.refuse(written.failure, isInvalid ? changing.slice(-1) : changing, until)
       }

@@ -37,7 +37,8 @@ const housekeeping: ReadonlySet<string> = new Set([
   "Seal",
   "GrantLease",
   "EndLease",
-  "MarkLeases"
+  "MarkLeases",
+  "AdvanceIndex"
 ])
 
 const isWrite = ({ record }: LogEntry): boolean => !housekeeping.has(decodeCommand(record)._tag)

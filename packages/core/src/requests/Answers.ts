@@ -77,6 +77,10 @@ export const toWriteOutcome = (outcome: Outcome): Exit.Exit<WriteOutcome, WriteE
       return Exit.succeed({ _tag: "Refused", revision, reason: outcome._tag })
     case "TxnRefused":
       return Exit.succeed({ _tag: "Refused", revision, reason: outcome.flaw })
+    case "IndexRefused":
+      return outcome.flaw === "tooMany" || outcome.flaw === "tooLarge"
+        ? Exit.succeed({ _tag: "Refused", revision, reason: "TooManyEntries" })
+        : Exit.succeed({ _tag: "NotApplied", revision })
     case "Sealed":
     // A compaction, grant or txn that was refused will not be executed later either.
     case "Compacted":

@@ -1,4 +1,6 @@
 /** Checks the arguments of `txn`, and makes its command. */
+import { findIndexRequest } from "../domain/indexes/IndexRequest.ts"
+import { checkIndexRequest } from "./IndexChecks.ts"
 import { InvalidRequest } from "../DistKvError.ts"
 import { findUnknownName } from "../domain/calls/Capture.ts"
 import { findClaim } from "../domain/calls/JobClaim.ts"
@@ -54,7 +56,7 @@ const guardNames = new Set(["key", "target", "op", "operand"])
 const rangeNames = new Set(ranges)
 const unchangedNames = new Set(["unchanged", "revision", "count"])
 const boundNames = new Set(["from", "to"])
-const txnNames = new Set(["if", "then", "else", "grant", "claim"])
+const txnNames = new Set(["if", "then", "else", "grant", "claim", "index"])
 
 /** Refuses anything but an object with only these fields. */
 const checkFields = (what: string, value: unknown, names: ReadonlySet<string>): InvalidRequest | null => {
@@ -210,7 +212,7 @@ const checkGrant = (given: NonNullable<Txn["grant"]>, whenHeld: ReadonlyArray<Tx
 }
 
 export const txnCommand = (txn: Txn, maxValueBytes: number): Checked<CommandOf<"GuardedTxn">> => {
-  const flaw = checkFields("a txn", txn, txnNames)
+  const flaw = checkFields("a txn", txn, txnNames) ?? (findIndexRequest(txn) === undefined ? null : checkIndexRequest(txn))
   if (flaw !== null) return flaw
   const guards = checkEach("if", txn.if, checkAnyGuard)
   if (guards instanceof InvalidRequest) return guards

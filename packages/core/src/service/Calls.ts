@@ -1,4 +1,5 @@
 /** Serves callers: their requests become messages to the role fiber, and settled requests become results. */
+import { explainIndexRefusal } from "../requests/IndexChecks.ts"
 import { Cause, Duration, Effect, Exit, Result } from "effect"
 import type { Done } from "../DirectCalls.ts"
 import type { Consistency } from "../DistKv.ts"
@@ -159,9 +160,11 @@ export class Calls {
       this.admission.lastWaitMs = wasHeld ? 0 : 1000 * this.secondsSince(began)
       this.countWrite(-1, -record.length)
       backlog?.leave(number, settlement._tag === "Applied")
-      const exit = settlement._tag === "Applied"
-        ? toResult(settlement.outcome, record)
-        : Exit.fail(explained(this.node.state, toWriteError(settlement)))
+      const exit = settlement._tag !== "Applied"
+        ? Exit.fail(explained(this.node.state, toWriteError(settlement)))
+        : settlement.outcome._tag === "IndexRefused" && command._tag !== "Seal"
+        ? Exit.fail(explainIndexRefusal(settlement.outcome, this.node.state.machine.tables.indexes.all))
+        : toResult(settlement.outcome, record)
       if (Exit.isFailure(exit)) this.countFailure(exit.cause)
       done(exit)
     })

@@ -7,6 +7,9 @@
  *
  * Reads of earlier revisions are measured before the txn is proposed (`store/commands/PastReadSizes.ts`).
  */
+import { findIndexRequest } from "../domain/indexes/IndexRequest.ts"
+import { isClosed } from "../store/indexes/ClosedKeys.ts"
+import { serveIndexRequest } from "./IndexCalls.ts"
 import { Effect, Exit } from "effect"
 import type { DirectCalls } from "../DirectCalls.ts"
 import type { DistKv, WriteOptions } from "../DistKv.ts"
@@ -78,7 +81,7 @@ export const runLook = (node: NodeState, begin: (mode: TxnMode) => Running): Loo
     if (run === null || readableFrom !== machine.readableFrom) {
       const { revision } = machine
       readableFrom = machine.readableFrom
-      run = begin({ at: revision, revision, readableFrom, tables: null })
+      run = begin({ at: revision, revision, readableFrom, tables: null, areIndexesClosed: isClosed(machine.membership) })
     }
     if (run.at < readableFrom) return Exit.fail(answered(() => new Compacted({ compactRevision: readableFrom })))
     const finished = run.goOn(machine.hasPast ? workLimit(node) : Number.POSITIVE_INFINITY)
@@ -322,6 +325,8 @@ export const makeDirectTxn =
     if (timeout instanceof InvalidRequest) return resume(Exit.fail(timeout))
     const place = placeOf(options)
     if (place instanceof InvalidRequest) return resume(Exit.fail(place))
+    const request = findIndexRequest(given)
+    if (request !== undefined) return resume(serveIndexRequest(node, calls, request, timeout, place))
     new TxnCall(node, calls, command, place, timeout).begin(resume)
   }
 

@@ -4,6 +4,9 @@
  *
  * A command has exactly one encoding: a decoded command encodes to the same bytes again.
  */
+import { advanceIndex } from "./commands/indexes/AdvanceIndex.ts"
+import { declareIndex } from "./commands/indexes/DeclareIndex.ts"
+import { dropIndex } from "./commands/indexes/DropIndex.ts"
 import { getU64 } from "../domain/Bytes.ts"
 import { type Command, commandKind, type CommandOf } from "../domain/Command.ts"
 import type { Feature } from "../domain/Features.ts"
@@ -62,7 +65,10 @@ const definitions: { readonly [Tag in Command["_tag"]]: Definition<CommandOf<Tag
   OpenOwnedSession: openOwnedSession,
   GuardedTxn: guardedTxn,
   NestedTxn: nestedTxn,
-  MarkLeases: markLeases
+  MarkLeases: markLeases,
+  DeclareIndex: declareIndex,
+  DropIndex: dropIndex,
+  AdvanceIndex: advanceIndex
 }
 
 export const definitionOf = (command: Command): Definition<Command> => definitions[command._tag]

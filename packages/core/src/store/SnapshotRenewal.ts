@@ -7,6 +7,7 @@
  *
  * Revisions and log indexes, from which session ids derive, continue at the wall clock (`order/FirstRevision.ts`).
  */
+import { isOfIndex } from "./tables/Indexes.ts"
 import { feature, toLevelField } from "../domain/Features.ts"
 import type { ClusterId } from "../domain/Identity.ts"
 import { hasFeature, levelOf, type Membership, sessionNumber } from "../domain/Membership.ts"
@@ -45,10 +46,10 @@ export const chooseStart = (header: SnapshotHeader, beginning: Beginning): First
   )
 }
 
-/** True for the rows of tables that a new cluster takes over: those of times to live. */
-export const isForNewCluster = (row: Uint8Array): boolean => isOfClock(row) || isOfTimedKey(row)
+/** True for the rows of tables that a new cluster takes over: those of times to live and of indexes. */
+export const isForNewCluster = (row: Uint8Array): boolean => isOfClock(row) || isOfTimedKey(row) || isOfIndex(row)
 
-/** The same if it keeps leases: all rows of their table, and of the keys that expire. */
+/** What it also takes over if it keeps leases: all rows of their table, and of the keys that expire. */
 const isOfLeases = (row: Uint8Array): boolean => numberIn(row, 8) === tableSpan || isExpiryBlock(numberIn(row, 8))
 
 /**
@@ -100,7 +101,7 @@ export class SnapshotRenewal {
         const isKept = row._tag === "Entry"
           ? keepsLeases || row.entry.leaseId === null
           : row._tag === "Session" &&
-            ((keepsLeases ? isOfLeases : isForNewCluster)(row.row) ||
+            (isForNewCluster(row.row) || (keepsLeases && isOfLeases(row.row)) ||
               (this.noteToken(row.row) && into.dropTokens !== true))
         if (isKept) this.writer?.add(row)
       }

@@ -190,6 +190,11 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
     return this.overlay.work + this.ends.work + this.diskWork
   }
 
+  /** Counts work that reads nothing, such as parsing. */
+  addWork(work: number): void {
+    this.overlay.work += work
+  }
+
   /** The part of `work` that was spent waiting for the disk. */
   get diskWork(): number {
     return Math.floor(waitWork * (this.store.diskWaitMs?.() ?? 0))

@@ -3,6 +3,8 @@
  *
  * Each method takes effect when it is called, not when its Effect runs. So a read sees exactly the writes before it.
  */
+import type { KeyInterval } from "../domain/KeyInterval.ts"
+import type { Keyspace } from "../collections/Keyspace.ts"
 import { Effect, Exit } from "effect"
 import type { Layout } from "../collections/fields/Layout.ts"
 import type { DeleteOptions, ListResult } from "../DistKv.ts"
@@ -46,6 +48,7 @@ const ifValid = <A, B, E>(
 export class Attempt {
   readonly reads: ReadSet = new ReadSet()
   readonly reader: RevisionReader
+  readonly deadline: Deadline
   readonly writes: Map<string, Write> = new Map()
   /** The caller's own guards. */
   readonly guards: Array<Guard> = []
@@ -53,7 +56,7 @@ export class Attempt {
   readonly shown: Map<string, { readonly bytes: Uint8Array; readonly layouts: Array<Layout>; output?: unknown }> =
     new Map()
   /** The collections that it has written to. */
-  readonly collections: Set<{ readonly warnOfDroppedField: () => Effect.Effect<void> }> = new Set()
+  readonly collections: Set<Pick<Keyspace<unknown, never>, "indexes" | "warnOfDroppedField">> = new Set()
   /** True once the function has returned. The code that it has left running may still read and write. */
   hasReturned = false
   isOver = false
@@ -62,6 +65,7 @@ export class Attempt {
   private readonly written = new SortedKeys<string>()
 
   constructor(kv: Store, deadline: Deadline) {
+    this.deadline = deadline
     this.reader = new RevisionReader(kv, deadline, this.reads)
   }
 
@@ -84,6 +88,15 @@ export class Attempt {
         Effect.flatMapEager((stored) => readThrough(key, stored, write)),
         Effect.mapEager((entry) => entry && this.show(entry))
       ))
+  }
+
+  /** The entries as they were before the transaction's own writes. */
+  getStored(keys: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Entry | null>, ReadError | Compacted> {
+    return Effect.map(this.reader.getMany(keys), (entries) => entries.map((entry) => entry && this.show(entry)))
+  }
+
+  hasWritten(range: KeyInterval): boolean {
+    return this.written.within(range).length > 0
   }
 
   list(given: TransactionListOptions | undefined): Effect.Effect<ListResult, ReadError | Compacted> {

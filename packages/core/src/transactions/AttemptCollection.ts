@@ -1,4 +1,10 @@
 /** The typed values of a collection, within one run of a transaction. */
+import { takeOnly } from "../collections/indexes/IndexPages.ts"
+import type { Declaration } from "../collections/indexes/Declaration.ts"
+import type { IndexListOptions } from "../collections/indexes/IndexCalls.ts"
+import { checkGetQuery, checkQuery, type GivenQuery, queryNames } from "../collections/indexes/IndexQuery.ts"
+import { lookUpWithin } from "./AttemptIndex.ts"
+import type { LeaseOption, ListResult } from "../DistKv.ts"
 import { Effect } from "effect"
 import type { CollectionEntry, CollectionListOptions, CollectionPage } from "../collections/CollectionCalls.ts"
 import type { DecodeFailed } from "../collections/DecodeFailed.ts"
@@ -11,6 +17,11 @@ import type { Attempt } from "./Attempt.ts"
 import type { Encoded } from "./Write.ts"
 
 type Read<A> = Effect.Effect<A, ReadError | Compacted | DecodeFailed>
+
+export interface AttemptLookups<A> {
+  readonly get: ((values: unknown) => Read<CollectionEntry<A> | null>) | null
+  readonly list: (options?: GivenQuery & IndexListOptions) => Read<CollectionPage<A>>
+}
 
 const listNames = ["prefix", "from", "to", "after", "limit", "reverse", "onInvalid"]
 
@@ -45,22 +56,49 @@ export class AttemptCollection<A, In> {
     const options = capture(given)
     return Effect.flatMapEager(checkRangeOptions(options, listNames), () => {
       const { onInvalid, ...range } = options
-      return Effect.flatMap(
-        attempt.list(keys.toFullRange(range)),
-        (page) =>
-          Effect.map(decodePage(keys, page, onInvalid), (decoded) => {
-            for (const entry of decoded.entries) this.show(entry)
-            return decoded
-          })
+      return Effect.flatMap(attempt.list(keys.toFullRange(range)), (page) => this.showPage(page, onInvalid))
+    })
+  }
+
+  /** Makes the member `index` of either API. `get` is null for an index that is not unique. */
+  mapIndexes<Index>(make: (lookups: AttemptLookups<A>) => Index): Readonly<Record<string, Index>> {
+    const named = Array.from(this.keys.indexes?.byName ?? [], ([name, one]) => [name, make(this.makeLookups(one))] as const)
+    return Object.fromEntries(named)
+  }
+
+  private makeLookups(declaration: Declaration): AttemptLookups<A> {
+    const { attempt, keys } = this
+    const { spec } = declaration
+    const get = (values: unknown): Read<CollectionEntry<A> | null> =>
+      lookUpWithin(attempt, keys.indexes!, declaration, checkGetQuery(spec, values)).pipe(
+        Effect.tap((page) => takeOnly(spec, page)),
+        Effect.flatMap((page) => this.showPage(page, undefined)),
+        Effect.map(({ entries }) => entries[0] ?? null)
       )
+    const list: AttemptLookups<A>["list"] = (given = {}) => {
+      const options = capture(given)
+      return Effect.flatMapEager(checkRangeOptions(options, queryNames), () =>
+        Effect.flatMap(
+          lookUpWithin(attempt, keys.indexes!, declaration, checkQuery(spec, options)),
+          (page) => this.showPage(page, options.onInvalid)
+        ))
+    }
+    return { get: spec.unique ? get : null, list }
+  }
+
+  private showPage(page: ListResult, onInvalid: CollectionListOptions["onInvalid"]): Read<CollectionPage<A>> {
+    return Effect.map(decodePage(this.keys, page, onInvalid), (decoded) => {
+      for (const entry of decoded.entries) this.show(entry)
+      return decoded
     })
   }
 
   /** A value for a key that the function has read counts as an update of what it got. */
-  encode(key: string, value: In): Encoded {
+  encode(key: string, value: In, options: LeaseOption | undefined): Encoded {
     const { attempt, keys } = this
     attempt.collections.add(keys)
-    return keys.encode(key, value, attempt.shown.get(keys.toFull(key)))
+    const replaced = attempt.shown.get(keys.toFull(key))
+    return Effect.flatMapEager(keys.checkLease(options), () => keys.encode(key, value, replaced))
   }
 
   private show(entry: CollectionEntry<A>): CollectionEntry<A> {

@@ -1,7 +1,7 @@
 /** Reads the store for one run of a transaction. The first read is linearizable, and all others use its revision. */
 import { Effect, Iterable, Latch, Semaphore } from "effect"
 import type { AtRevision, CallOptions, DistKv, ListOptions, ListResult, ReadInfo } from "../DistKv.ts"
-import type { Compacted, ReadError } from "../DistKvError.ts"
+import { Compacted, type ReadError } from "../DistKvError.ts"
 import { maxTxnOperations, maxWideTxnOperations } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
@@ -49,6 +49,19 @@ export class RevisionReader {
   list(options: ListOptions): Effect.Effect<ListResult, ReadError | Compacted> {
     const page = Effect.suspend(() => this.read((at) => this.kv.list({ ...options, ...at })))
     return this.revision === undefined ? this.oneAtATime.withPermit(page) : page
+  }
+
+  /** Reads these keys with one call, after an earlier read has fixed the revision. */
+  getMany(keys: ReadonlyArray<string>): Effect.Effect<ReadonlyArray<Entry | null>, ReadError | Compacted> {
+    const unknown = keys.filter((key) => !this.found.has(key))
+    const reading = unknown.length === 0 ? Effect.void : this.fetch(unknown)
+    return Effect.map(reading, () => keys.map((key) => this.found.get(key) ?? null))
+  }
+
+  /** Ends this run as a compaction does, because what it needs can be read only from a later revision on. */
+  startOver(readableFrom: number): Effect.Effect<never, Compacted> {
+    this.isCompacted = true
+    return Effect.fail(new Compacted({ compactRevision: readableFrom as Revision }))
   }
 
   private fetchWithOthers(key: string): Effect.Effect<void, ReadError | Compacted> {

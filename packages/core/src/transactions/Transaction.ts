@@ -56,7 +56,7 @@ const viewCollection = <A, In>(attempt: Attempt, collection: Collection<A, In>):
   const values = AttemptCollection.of<A, In>(attempt, collection)
   if (values instanceof InvalidRequest) {
     const fail = (): Effect.Effect<never, InvalidRequest> => Effect.fail(values)
-    return { get: fail, getEntry: fail, list: fail, set: fail, delete: fail }
+    return { get: fail, getEntry: fail, list: fail, set: fail, delete: fail, index: {} }
   }
   const getEntry: TransactionCollection<A, In>["getEntry"] = (key) =>
     Effect.map(read(() => values.getEntry(key)), Option.fromNullOr)
@@ -64,10 +64,14 @@ const viewCollection = <A, In>(attempt: Attempt, collection: Collection<A, In>):
     getEntry,
     get: (key) => Effect.map(getEntry(key), Option.map(({ value }) => value)),
     list: capturing((options) => read(() => values.list(options))),
+    index: values.mapIndexes(({ get, list }) => ({
+      list: capturing<typeof list>((options) => read(() => list(options))),
+      ...get !== null && { get: capturing((given: unknown) => Effect.map(read(() => get(given)), Option.fromNullOr)) }
+    })),
     set: (key, given, givenOptions) => {
       const [value, options] = [copyValue(given), capture(givenOptions)]
       return Effect.flatMap(
-        keepingRunOpen(Effect.suspend(() => values.encode(key, value))),
+        keepingRunOpen(Effect.suspend(() => values.encode(key, value, options))),
         (bytes) => {
           const full = values.keys.toFull(key)
           return write(attempt, full, () => attempt.setEncoded(full, Effect.succeed(bytes), options))
@@ -87,7 +91,7 @@ const view = (attempt: Attempt): Transaction => ({
   delete: capturing((key, options) => write(attempt, key, () => attempt.delete(key, options))),
   add: capturing((ops) => write(attempt, undefined, () => attempt.add(ops))),
   guard: capturing((guard) => write(attempt, undefined, () => attempt.guard(guard))),
-  collection: (collection) => viewCollection(attempt, collection)
+  collection: ((collection) => viewCollection(attempt, collection)) as Transaction["collection"]
 })
 
 const name = "Transaction.run"

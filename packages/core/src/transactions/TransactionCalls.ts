@@ -1,4 +1,5 @@
 /** Transactions as functions, as their callers see them. See `docs/guides/transactions.md`. */
+import type { TransactionIndexes } from "../collections/indexes/IndexCalls.ts"
 import type { Effect, Option } from "effect"
 import type { Collection } from "../collections/Collection.ts"
 import type { CollectionEntry, CollectionListOptions, CollectionPage } from "../collections/CollectionCalls.ts"
@@ -28,13 +29,15 @@ export interface TransactionSetOptions
 export interface TransactionListOptions extends Omit<ListOptions, keyof ReadOptions | "count"> {}
 
 /** A collection within a transaction. Keys are relative to its prefix. */
-export interface TransactionCollection<A, In = A> {
+export interface TransactionCollection<A, In = A, Indexes = unknown> {
   readonly get: (key: string) => Effect.Effect<Option.Option<A>, ReadError | DecodeFailed>
   /** The value with its revisions, lease and time to live. */
   readonly getEntry: (key: string) => Effect.Effect<Option.Option<CollectionEntry<A>>, ReadError | DecodeFailed>
   readonly list: (
     options?: Omit<TransactionListOptions, "keysOnly"> & Pick<CollectionListOptions, "onInvalid">
   ) => Effect.Effect<CollectionPage<A>, ReadError | DecodeFailed>
+  /** The collection's indexes. A lookup after a write to the collection is refused. */
+  readonly index: TransactionIndexes<A, Indexes>
   /** If the transaction has read the key, `keepUnknownFields` applies as in `update`. */
   readonly set: (
     key: string,
@@ -63,5 +66,7 @@ export interface TransactionCalls {
   /** Adds a guard, such as that of a lock. If it does not hold at the commit, the call fails with `CompareFailed`. */
   readonly guard: (guard: Guard) => Effect.Effect<void, InvalidRequest>
   /** The same calls for the typed values of a collection. */
-  readonly collection: <A, In>(collection: Collection<A, In>) => TransactionCollection<A, In>
+  readonly collection: <A, In, Indexes = unknown>(
+    collection: Collection<A, In, Indexes>
+  ) => TransactionCollection<A, In, Indexes>
 }

@@ -98,6 +98,9 @@ export class NaiveStore {
       case "EndLease":
       case "AdvanceClock":
       case "MarkLeases":
+      case "DeclareIndex":
+      case "DropIndex":
+      case "AdvanceIndex":
         return { says: "done", changed: 0, found: null }
     }
   }

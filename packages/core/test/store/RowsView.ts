@@ -17,6 +17,13 @@ export const apply = (view: KeyValueView, counters: StoreCounters, command: Comm
     tables.leases.grant({ id: command.leaseId, ttl: 1, owner: null })
   }
   return definitionOf(command).apply(view, counters, command, {
+    get: view.get,
+    metadata: view.metadata,
+    scan: view.scan,
+    order: () => true,
+    work: 0,
+    addWork: () => {},
+    revision: counters.revision,
     applied: logStart.index,
     membership: emptyMembership,
     sessions: tables.sessions,

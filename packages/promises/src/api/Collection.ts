@@ -1,4 +1,5 @@
 /** Typed values below a prefix. All keys in arguments and results are relative to it. */
+import type { CollectionIndexes } from "./Indexes.ts"
 import type { DistKvError } from "./DistKvError.ts"
 import type * as Keys from "./Keys.ts"
 import type { LiveMap, LiveOptions, LiveValue } from "./Live.ts"
@@ -74,7 +75,7 @@ export type CollectionMessage<A> =
  * unknown fields. A value that is invalid, or that JSON cannot hold, is refused with `InvalidRequest`. Reads return the
  * schema's output `A`, or fail with `DecodeFailed`.
  */
-export interface Collection<A, In = A> {
+export interface Collection<A, In = A, Indexes = unknown> {
   readonly prefix: string
   /** The key in the store, for the calls of `DistKv`. */
   readonly key: (key: string) => string
@@ -82,6 +83,10 @@ export interface Collection<A, In = A> {
   readonly get: (key: string, options?: Keys.ReadOptions) => Promise<A | null>
   /** The value with its revisions, lease and time to live. */
   readonly getEntry: (key: string, options?: Keys.ReadOptions) => Promise<CollectionEntry<A> & Keys.ReadInfo | null>
+  /** The values of up to 1,000 keys at one revision, in their order; null for each that does not exist. */
+  readonly getMany: (keys: ReadonlyArray<string>, options?: Keys.ReadOptions) => Promise<ReadonlyArray<A | null>>
+  /** The indexes of the option `indexes`, by their names. */
+  readonly index: CollectionIndexes<A, Indexes>
   readonly set: (
     key: string,
     value: In,

@@ -1,5 +1,6 @@
 /** The store with Promises. No file of this folder may use a type of Effect in what it exports. */
 /// <reference lib="esnext.disposable" preserve="true" />
+import type { IndexDefinitions, IndexTypes } from "./Indexes.ts"
 import type { JoinOptions, Member, Members, NodeMetrics, Status } from "./Cluster.ts"
 import type { Collection, CollectionOptions } from "./Collection.ts"
 import type { IncrementOptions, IncrementResult } from "./Counters.ts"
@@ -220,7 +221,8 @@ export interface DistKv extends AsyncDisposable {
     options?: LiveOptions
   ) => Promise<LiveMap<A>>
   /**
-   * The keys below `prefix`, with values that the schema checks. Without a schema, any JSON is valid.
+   * The keys below `prefix`, with values that the schema checks. Without a schema, any JSON is valid. `indexes` names
+   * fields of the stored JSON, and the first call declares them to the store.
    *
    * @example
    * ```ts
@@ -229,11 +231,11 @@ export interface DistKv extends AsyncDisposable {
    * console.log((await users.get("ann"))?.name) // => Ann
    * ```
    */
-  readonly collection: <In = unknown, A = In>(
+  readonly collection: <In = unknown, A = In, const Definitions extends IndexDefinitions<NoInfer<In>> = never>(
     prefix: string,
     schema?: StandardSchema<In, A>,
-    options?: CollectionOptions
-  ) => Collection<A, In>
+    options?: CollectionOptions & { readonly indexes?: Definitions | undefined }
+  ) => Collection<A, In, IndexTypes<In, Definitions>>
   /**
    * A durable job queue, with payloads that the schema checks. Without a schema, any JSON is valid, and the options
    * may come second.

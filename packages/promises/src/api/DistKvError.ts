@@ -34,6 +34,8 @@ export type ErrorFields =
     readonly tooLarge?: boolean
     readonly reused?: boolean
     readonly option?: string
+    /** Another record has the same value in the unique index with these fields. */
+    readonly duplicate?: ReadonlyArray<string>
   }
   | { readonly code: "KeyNotFound"; readonly key: string; readonly revision: number }
   | { readonly code: "LeaseExists" | "LeaseNotFound"; readonly lease: number }

@@ -1,4 +1,5 @@
 /** Transactions as functions. */
+import type { TransactionIndexes } from "./Indexes.ts"
 import type { Collection, CollectionEntry, CollectionListOptions, CollectionPage } from "./Collection.ts"
 import type * as Keys from "./Keys.ts"
 import type { DeleteOp, Guard, SetOp } from "./Txn.ts"
@@ -10,7 +11,7 @@ export interface TransactionSetOptions extends Keys.AttachOptions, Pick<Keys.Set
 export interface TransactionListOptions extends Omit<Keys.ListOptions, keyof Keys.ReadOptions | "count"> {}
 
 /** A collection within a transaction. Keys are relative to its prefix. */
-export interface TransactionCollection<A, In = A> {
+export interface TransactionCollection<A, In = A, Indexes = unknown> {
   /** The value, or null if the key does not exist. */
   readonly get: (key: string) => Promise<A | null>
   /** The value with its revisions, lease and time to live. */
@@ -18,6 +19,8 @@ export interface TransactionCollection<A, In = A> {
   readonly list: (
     options?: Omit<TransactionListOptions, "keysOnly"> & Pick<CollectionListOptions, "onInvalid">
   ) => Promise<CollectionPage<A>>
+  /** The collection's indexes. A lookup after a write to the collection is refused. */
+  readonly index: TransactionIndexes<A, Indexes>
   /**
    * Throws if the value is not valid; with an asynchronous schema, the transaction fails instead. If the transaction
    * has read the key, the rules of `update` for unknown and transformed fields apply.
@@ -43,5 +46,7 @@ export interface Transaction {
   /** Adds a guard, such as that of a lock. If it does not hold at the commit, the call fails with `CompareFailed`. */
   readonly guard: (guard: Guard) => void
   /** The same calls for the typed values of a collection. */
-  readonly collection: <A, In>(collection: Collection<A, In>) => TransactionCollection<A, In>
+  readonly collection: <A, In, Indexes = unknown>(
+    collection: Collection<A, In, Indexes>
+  ) => TransactionCollection<A, In, Indexes>
 }

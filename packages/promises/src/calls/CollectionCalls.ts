@@ -1,10 +1,13 @@
 /** The twin of `Collection`, with a Standard Schema as its codec. */
+import type { CollectionIndex, UniqueIndex } from "../api/Indexes.ts"
 import {
+  type AnyIndex,
   capture,
   type Codec,
   type CollectionEvent,
   type CollectionMessage,
   describeCollection,
+  describeIndexCalls,
   type Entry,
   findKeyspace,
   findUnknownName,
@@ -12,7 +15,7 @@ import {
   plainCodec,
   toKeyspaceField
 } from "@distkv/core/internal/contract"
-import { Effect, identity, Option } from "effect"
+import { Effect, identity, Option, Record } from "effect"
 import type * as Plain from "../api/Collection.ts"
 import type { DistKv } from "../api/DistKv.ts"
 import type { StandardSchema } from "../api/StandardSchema.ts"
@@ -66,14 +69,31 @@ export const withReport = <Options extends Pick<Plain.CollectionEntriesOptions, 
   return { ...options, onInvalid: report }
 }
 
+type Values = ReadonlyArray<unknown>
+
+const toIndex = <A>(
+  runner: Runner,
+  { get, list, ready }: AnyIndex<A>
+): CollectionIndex<A, Values> & Partial<UniqueIndex<A, Values>> => ({
+  list: (options) => runner.call("read", options, (rest) => list(withReport(rest))),
+  ready: async (options) => {
+    const [, task] = await runner.acquire(options, (rest) => ready(rest))
+    await task.stop()
+  },
+  ...get !== undefined && {
+    get: async (values, options) => Option.getOrNull(await runner.call("read", options, (rest) => get(values, rest)))
+  }
+})
+
 export const makeCollectionCall =
   (kv: Service, runner: Runner, clockChecks: ClockChecks = new ClockChecks()): DistKv["collection"] =>
-  <In, A>(
+  (<In, A>(
     prefix: string,
     schema?: StandardSchema<In, A>,
-    settings?: Plain.CollectionOptions
+    given?: Plain.CollectionOptions & { readonly indexes?: unknown }
   ): Plain.Collection<A, In> => {
-    const values = orThrow(makeCollection(kv, prefix, makeCodec(schema, clockChecks, settings), settings))
+    const { indexes, ...settings } = capture(given) ?? {}
+    const values = orThrow(makeCollection(kv, prefix, makeCodec(schema, clockChecks, settings), { ...settings, indexes }))
     const { absent, key, op, present } = values
     return withSlipChecks<Plain.Collection<A, In>>(kv, runner, describeCollection(prefix), {
       ...toKeyspaceField(findKeyspace(values)),
@@ -83,6 +103,12 @@ export const makeCollectionCall =
         Option.getOrNull(await runner.call("read", options, (rest) => values.get(key, rest))),
       getEntry: async (key, options) =>
         Option.getOrNull(await runner.call("read", options, (rest) => values.getEntry(key, rest))),
+      getMany: async (keys, options) =>
+        (await runner.call("read", options, (rest) => values.getMany(keys, rest))).map(Option.getOrNull),
+      index: Record.map(
+        values.index as Record<string, AnyIndex<A>>,
+        (index) => withSlipChecks(kv, runner, describeIndexCalls(prefix), toIndex(runner, index))
+      ),
       set: (key, value, options) => runner.call("write", options, (rest) => values.set(key, value, rest)),
       update: (key, f, options) =>
         runner.call("write", options, (rest) => {
@@ -105,4 +131,4 @@ export const makeCollectionCall =
         trackPreparation("decode", runner.observe(undefined, () => values.decode(entry as Entry & typeof entry))),
       encode: (key, value) => trackPreparation("encode", runner.observe(undefined, () => values.encode(key, value)))
     })
-  }
+  }) as DistKv["collection"]

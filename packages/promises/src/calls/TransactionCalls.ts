@@ -1,4 +1,5 @@
 /** The twin of `Transaction.run`. */
+import type { IndexListOptions } from "../api/Indexes.ts"
 import {
   admitOuterWrites,
   type Attempt,
@@ -74,8 +75,12 @@ const viewCollection = <A, In>(run: Run, collection: Collection<A, In>): Transac
     get: (key) => read(run, keys.toFull(key), values.getEntry(key), (entry) => entry === null ? null : entry.value),
     getEntry: (key) => read(run, keys.toFull(key), values.getEntry(key), identity),
     list: (options) => read(run, keys.prefix, values.list(withReport(options)), identity),
+    index: values.mapIndexes(({ get, list }) => ({
+      list: (options?: IndexListOptions) => read(run, keys.prefix, list(withReport(options)), identity),
+      ...get !== null && { get: (given: unknown) => read(run, keys.prefix, get(given), identity) }
+    })),
     set: (key, value, options) => {
-      let encoded = values.encode(key, value)
+      let encoded = values.encode(key, value, options)
       if (!Exit.isExit(encoded)) checking.push(encoded = Fiber.join(runner.fork(encoded)))
       write(run, keys.toFull(key), attempt.setEncoded(keys.toFull(key), encoded, options))
     },
@@ -92,7 +97,7 @@ const view = (run: Run): Transaction => {
     delete: (key, options) => write(run, key, attempt.delete(key, options)),
     add: (ops) => write(run, undefined, attempt.add(ops)),
     guard: (guard) => write(run, undefined, attempt.guard(guard)),
-    collection: (collection) => viewCollection(run, collection)
+    collection: ((collection) => viewCollection(run, collection)) as Transaction["collection"]
   }
 }
 

@@ -70,6 +70,8 @@ export class CallSpans {
     const wrapped = Record.map(calls as Record<string, unknown>, (member, key) => {
       const name = `${path}.${key}`
       if (groups.has(key)) return this.wrap(member as object, name)
+      // The names of indexes are the user's own, and stay out of the names of spans.
+      if (key === "index") return Record.map(member as Record<string, object>, (index) => this.wrap(index, name))
       if (!Predicate.isFunction(member) || untraced.has(key)) return member
       return factories.has(key)
         ? (...args: ReadonlyArray<unknown>) => this.wrap(member(...args) as object, name)

@@ -53,6 +53,11 @@ const keyCases: CommitCases = {
   },
   "kv.collection().set": withKeys((kv) => kv.collection("k/").set("a", 3)),
   "kv.collection().update": withKeys((kv) => kv.collection<number>("k/").update("a", (n) => n + 1)),
+  "kv.collection().set, with a unique index": async (kv) => {
+    const users = kv.collection("k/", undefined, { indexes: { byMail: { on: ["mail"], unique: true } } })
+    await users.index.byMail.ready()
+    return () => users.set("a", { mail: "a@example.com" })
+  },
   "kv.collection().delete": withKeys((kv) => kv.collection("k/").delete("a")),
   "kv.transaction": withKeys((kv) =>
     kv.transaction(async (tx) => {
@@ -128,7 +133,8 @@ const withoutCase: Readonly<Record<string, ReadonlyArray<string>>> = {
   "they commit nothing": [
     ...within("kv", "get getMany list entries watch live liveMap snapshot status metrics awaitReady stopped"),
     ...within("kv", "collection queue election advanceTime leases.get leases.list leases.keepAlive members.list"),
-    ...within("kv.collection()", "get getEntry list entries watch live liveMap key decode encode"),
+    ...within("kv.collection()", "get getEntry getMany list entries watch live liveMap key decode encode"),
+    ...within("kv.collection().index", "byMail.get byMail.list byDay.list"),
     ...within("kv.collection()", "absent present unchanged op.get op.list op.set op.delete"),
     ...liveCalls.flatMap((path) => within(path, "get state changes close")),
     ...within("kv.election()", "leader observe"),
@@ -137,8 +143,12 @@ const withoutCase: Readonly<Record<string, ReadonlyArray<string>>> = {
   "they only prepare another call's commit": [
     ...within("kv.transaction()", "get list set delete add guard collection"),
     ...within("kv.transaction().collection()", "get getEntry list set delete"),
+    ...within("kv.transaction().collection().index", "byMail.get byMail.list byDay.list"),
     "kv.queue().work().commit",
     "kv.cron().commit"
+  ],
+  "they only wait for a declaration, which is repeated in the background until it succeeds": [
+    ...within("kv.collection().index", "byMail.ready byDay.ready")
   ],
   "they write in the background until that succeeds, and report no error of a commit": [
     ...within("kv", "close cron cron().close queue().work queue().work().close election().resign"),

@@ -1,4 +1,5 @@
 /** Plays the steps in the order of a seed. For a new subject, write a file of steps, and add it to `repeated`. */
+import { indexSteps } from "./IndexSteps.ts"
 import { makePrng } from "@distkv/simulator"
 import { hash } from "node:crypto"
 import { assert } from "vitest"
@@ -15,7 +16,7 @@ import { recipeSteps } from "./RecipeSteps.ts"
 import { sizeSteps } from "./SizeSteps.ts"
 import { transactionSteps } from "./TransactionSteps.ts"
 
-const repeated = [keySteps, recipeSteps, collectionSteps, counterSteps, queueSteps, transactionSteps].flatMap((steps) =>
+const repeated = [keySteps, recipeSteps, collectionSteps, indexSteps, counterSteps, queueSteps, transactionSteps].flatMap((steps) =>
   Object.entries(steps)
 )
 const once = [sizeSteps, clusterSteps, cronSteps].flatMap((steps) => Object.entries(steps))

@@ -1,4 +1,5 @@
 /** The whole command line, and the code that runs it. */
+import { indexesCommand } from "./commands/IndexesCommand.ts"
 import { isStorageFailed, version } from "@distkv/core"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Effect, Exit, Layer } from "effect"
@@ -63,6 +64,7 @@ export const command = Command.make("distkv").pipe(
         importCommand,
         redisCommand,
         verifyCommand,
+        indexesCommand,
         compactCommand,
         defragCommand
       ]

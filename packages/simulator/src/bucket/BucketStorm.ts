@@ -3,6 +3,7 @@
  * must serve again (I100): by itself if all stops were orderly or it has `takeoverAfter`, and otherwise after an
  * operator has declared it dead. The replicas are ephemeral, except in runs of the kind `volumes`.
  */
+import { IndexClients } from "./IndexClients.ts"
 import { numberOf } from "@distkv/backup/internal/testing"
 import { type ReplicaWorld, T } from "../replicas/ReplicaWorld.ts"
 import { ClosedLinks } from "../world/ClosedLinks.ts"
@@ -161,10 +162,12 @@ const stepsOf: Record<StormKind, Record<string, (world: BucketWorld, random: Prn
   }
 }
 
-const makeWorld = (seed: number, kind: StormKind, random: Prng, events: number | undefined): BucketWorld =>
+const makeWorld = (seed: number, kind: StormKind, random: Prng, events: number | undefined, hasIndexes: boolean): BucketWorld =>
   new BucketWorld({
     seed,
     events,
+    // With short turns, a few records take several steps to fill.
+    turnWork: hasIndexes ? 10_000 : undefined,
     expect: random.pick([1, 2, 3, 3]),
     fuzz: random.chance(0.3),
     freshMs: T + 1,
@@ -178,17 +181,18 @@ const makeWorld = (seed: number, kind: StormKind, random: Prng, events: number |
       ...(kind === "takeover" && { takeoverAfter })
     },
     clocks: () => ({ rate: random.between(0.975, 1.025), wallOffsetMs: 3_600_000 + random.between(-20 * T, 20 * T) }),
-    replay: `npm run sim -- --bucket --replay ${seed}`
+    replay: `npm run sim -- --bucket${hasIndexes ? " --indexes" : ""} --replay ${seed}`
   })
 
 /** Throws `SimulationFailed` at the first violation. */
-export const simulateBucket = (seed: number, events?: number): BucketStormReport => {
+export const simulateBucket = (seed: number, events?: number, hasIndexes = false): BucketStormReport => {
   const random = makePrng(seed).fork("plan")
   const kind = random.pick(["orderly", "takeover", "takeover", "operator", "volumes"] as const)
-  const world = makeWorld(seed, kind, random, events)
+  const world = makeWorld(seed, kind, random, events, hasIndexes)
   const { bucket, replicas } = world
   ClosedLinks.of(replicas).vary()
   const clients = new EpochClients(world, T / 6)
+  const indexes = hasIndexes ? new IndexClients(world) : null
   const counts = new Map<string, number>()
   // A seal waits only so long for its bucket.
   if (random.chance(0.7)) {
@@ -218,7 +222,9 @@ export const simulateBucket = (seed: number, events?: number): BucketStormReport
   if (kind === "operator" && replicas.leader === undefined && world.tail?.standing === "open") world.declareDead()
   world.awaitServing(100 * T)
   replicas.until("a whole backup (I152)", () => world.hasAllFrom(world.tail!.floor), 150 * T)
-  const lost = clients.verify().length
+  indexes?.end()
+  const lost = clients.verify((entries) => indexes?.check("a restore", entries)).length
+  if (indexes !== null) counts.set("audits of ready indexes", indexes.audits)
   if (isLossless && lost > 0) replicas.world.violate("I98", `orderly stops have lost ${lost} writes`)
   replicas.check()
   const { locks, writes: { length: acknowledged } } = clients

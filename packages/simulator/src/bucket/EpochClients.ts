@@ -7,7 +7,7 @@
  * - I141: no key with a time to live ends early, although each start from the bucket advances the clock.
  * - I99: a restore gives exactly the state at one revision.
  */
-import { DistKv, type LeaseId, Op } from "@distkv/core"
+import { DistKv, type Entry, type LeaseId, Op } from "@distkv/core"
 import { Effect, Exit, Stream } from "effect"
 import { T } from "../replicas/ReplicaWorld.ts"
 import type { Prng } from "../world/Prng.ts"
@@ -131,7 +131,7 @@ export class EpochClients {
   }
 
   /** Ends the calls, checks the data and some restores, and returns the acknowledged writes that are lost. */
-  verify(): ReadonlyArray<Write> {
+  verify(checkRestore?: (entries: ReadonlyArray<Entry>) => unknown): ReadonlyArray<Write> {
     const { random, world, world: { replicas } } = this
     this.isOver = true
     replicas.run(12 * T)
@@ -154,6 +154,7 @@ export class EpochClients {
     const kept = stored.filter(({ modRevision }) => modRevision >= oldest.revision)
     const marks = world.links.flatMap(({ marks }) => marks).filter(({ at }) => at >= oldest.at)
     const check = ({ entries, revision }: ReturnType<BucketWorld["restore"]>, least: number): void => {
+      checkRestore?.(entries)
       const expected = stored.filter(({ modRevision }) => modRevision <= revision).map(({ key }) => key)
       const found = entries.filter(({ key }) => key.startsWith("w/")).map(({ key }) => key)
       if (revision < least || found.join() !== expected.join()) {

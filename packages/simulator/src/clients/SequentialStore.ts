@@ -2,10 +2,12 @@
  * The simplest form of the store, which executes one command at a time. All answers of the cluster are compared with
  * it. It is written independently of the production rule, so that the two do not share mistakes.
  */
-import { type Command, type CommandOf, hasFeature, writesNote } from "@distkv/core/internal/simulator"
+import { root } from "../indexes/IndexModel.ts"
+import { type KeyWrites, SequentialIndexes, type StoreState } from "../indexes/SequentialIndexes.ts"
+import { type Command, type CommandOf, hasFeature, levelOf, writesNote } from "@distkv/core/internal/simulator"
 import { textOf } from "../invariants/state/AppliedHistory.ts"
 import { choosePath, executeTxn } from "./SequentialTxn.ts"
-import { byBytes, isIn, type StoredEntry } from "./StoredEntries.ts"
+import { byBytes, isDeletable, type StoredEntry } from "./StoredEntries.ts"
 
 /** A key that ends with a lease, or at a time. */
 interface End {
@@ -29,12 +31,57 @@ export class SequentialStore {
   private isNew = true
   private keepsPast = false
 
+  private readonly indexes = new SequentialIndexes()
+  private level = 0
+
+  /** The keys on leases, if the store has indexes. */
+  get leased(): ReadonlySet<string> | undefined {
+    return this.indexes.isEmpty ? undefined : this.state.leased
+  }
+
+  private get state(): StoreState {
+    return { entries: this.entries, leased: new Set(this.ends.flatMap(({ key, lease }) => lease === null ? [] : key)) }
+  }
+
   /** Executes a command. True if there is a new `revision`. */
   execute(command: Command): boolean {
+    const { entries, indexes } = this
+    if (command._tag === "DeclareIndex" || command._tag === "DropIndex" || command._tag === "AdvanceIndex") {
+      const writes = indexes.execute(command, this.state, this.revision)
+      if (writes.length === 0) return false
+      this.revision++
+      this.changed = []
+      return this.write(writes)
+    }
+    if (command._tag === "Put" && command.key.startsWith(root) && this.level >= 5) return false
+    if (indexes.isEmpty) return this.executeOnRecords(command)
+    const before = { ...this.state, entries: new Map(entries), ends: this.ends, leases: new Set(this.leases) }
+    if (!this.executeOnRecords(command)) return false
+    const writes = indexes.follow(this.changed, before, this.state)
+    if (writes !== null) return this.write(writes)
+    this.revision--
+    this.ends = before.ends
+    entries.clear()
+    for (const [key, entry] of before.entries) entries.set(key, entry)
+    for (const lease of this.leases) if (!before.leases.has(lease)) this.leases.delete(lease)
+    return false
+  }
+
+  private write(writes: KeyWrites): true {
+    for (const [key, value] of writes) {
+      if (value === null) this.remove(key)
+      else this.put(key, Buffer.from(value))
+    }
+    this.changed = [...this.changed, ...writes.map(([key]) => key)]
+    return true
+  }
+
+  private executeOnRecords(command: Command): boolean {
     const { isNew } = this
     this.isNew = false
     switch (command._tag) {
       case "Configure":
+        this.level = levelOf(command.membership)
         if (isNew) this.revision = command.membership.origin ?? 0
         if (this.keepsPast || !hasFeature(command.membership, "past")) return false
         this.keepsPast = true
@@ -173,7 +220,7 @@ export class SequentialStore {
   }
 
   private deleteRange({ limit, range }: CommandOf<"DeleteRange">): boolean {
-    const keys = [...this.entries.keys()].filter((key) => isIn(range, key)).sort(byBytes)
+    const keys = [...this.entries.keys()].filter((key) => isDeletable(range, key)).sort(byBytes)
     if (keys.length === 0 || (limit === undefined && keys.length > 10_000)) return false
     this.revision++
     this.changed = keys.slice(0, limit)

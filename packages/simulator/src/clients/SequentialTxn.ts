@@ -3,7 +3,7 @@ import type { Key } from "@distkv/core"
 import type { CommandOf, NestedGuard, TxnOperation, TxnOperationOf } from "@distkv/core/internal/simulator"
 import { textOf } from "../invariants/state/AppliedHistory.ts"
 import { listClaimSets } from "./SequentialClaim.ts"
-import { byBytes, isIn, type StoredEntry } from "./StoredEntries.ts"
+import { byBytes, isDeletable, isIn, type StoredEntry } from "./StoredEntries.ts"
 
 export type StoredEntries = ReadonlyMap<string, StoredEntry>
 
@@ -77,7 +77,7 @@ export const executeTxn = (
       }
       case "DeleteRange": {
         const { limit, range } = operation
-        const all = [...now.keys()].filter((key) => isIn(range, key)).sort(byBytes)
+        const all = [...now.keys()].filter((key) => isDeletable(range, key)).sort(byBytes)
         const doomed = all.slice(0, limit ?? all.length)
         remove(doomed)
         responses.push(`deleted ${doomed.length}${limit === null ? "" : ` more ${doomed.length < all.length}`}`)

@@ -44,6 +44,8 @@ export interface Workload {
   readonly counters?: boolean | undefined
   /** The same for `NestedLoad`. */
   readonly nested?: boolean | undefined
+  /** The same for `IndexLoad`. */
+  readonly indexes?: boolean | undefined
   /** Probability that a call is one of `TxnCalls` instead. */
   readonly txn?: number | undefined
   /** Probability that a client also watches. */

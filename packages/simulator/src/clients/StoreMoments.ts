@@ -10,6 +10,8 @@ export interface Moment {
   readonly made: AppliedCommand | null
   /** The keys that the command has changed, in order. */
   readonly changed: ReadonlyArray<string>
+  /** The keys on leases, if the store has indexes. */
+  readonly leased?: ReadonlySet<string> | undefined
 }
 
 /** The number of keys that one check of the history looks at. A run with Redis creates thousands. */
@@ -53,7 +55,7 @@ export class StoreMoments {
     for (let next = positions.length - 1; next < commands.length; next++) {
       const made = commands[next]!
       if (store.execute(made.command)) {
-        moments[store.revision] = { entries: new Map(store.entries), made, changed: store.changed }
+        moments[store.revision] = { entries: new Map(store.entries), made, changed: store.changed, leased: store.leased }
         for (const key of store.entries.keys()) {
           if (!keys.has(key)) this.keyList.push(key)
           keys.add(key)

@@ -22,3 +22,6 @@ export const isIn = (range: KeyRange, key: string): boolean => {
     }
   }
 }
+
+/** A range delete leaves out the keys of indexes. */
+export const isDeletable = (range: KeyRange, key: string): boolean => isIn(range, key) && !key.startsWith(".distkv/index/")

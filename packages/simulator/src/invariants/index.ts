@@ -1,4 +1,5 @@
 /** All invariants that are checked at every step of a simulated cluster. */
+import { exactIndexes } from "./state/ExactIndexes.ts"
 import { commitOnDurableQuorum } from "./consensus/CommitOnDurableQuorum.ts"
 import { committedImmutable } from "./consensus/CommittedImmutable.ts"
 import { durableBeforeSend } from "./consensus/DurableBeforeSend.ts"
@@ -77,5 +78,6 @@ export const allInvariants: ReadonlyArray<(view: GlobalView) => Invariant> = [
   indexedExpiry,
   boundedCheckpoints,
   wholeRevisions,
-  measuredTxns
+  measuredTxns,
+  exactIndexes
 ]

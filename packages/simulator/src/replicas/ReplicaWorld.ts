@@ -21,6 +21,8 @@ export interface ReplicaWorldOptions {
   readonly expect?: number | undefined
   /** True if the replicas are not given `expect`, so that three voters may shrink too. */
   readonly omitsExpect?: boolean | undefined
+  /** The work of a turn; see `SimClusterOptions`. */
+  readonly turnWork?: number | undefined
   /** True if `services` give them a bucket. */
   readonly hasBucket?: boolean | undefined
   readonly settings?: SettingsInput | undefined
@@ -126,7 +128,7 @@ export class ReplicaWorld {
       clocks: this.options.clocks?.() ?? {},
       services: this.options.services,
       app: null,
-      turnWork: null,
+      turnWork: this.options.turnWork ?? null,
       historyFloorMs: 0
     }
     const node = new SimNode(parts, address)

@@ -3,6 +3,7 @@
  * it could neither commit inherited entries (§5.4.2) nor serve reads (thesis §6.4). It steps down if it sees a higher
  * term, or does not hear from a quorum for an election timeout (check-quorum).
  */
+import { IndexBuilder } from "../indexes/IndexBuilder.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { ClusterReport } from "../../domain/MemberReport.ts"
 import { findMember, type Membership } from "../../domain/Membership.ts"
@@ -61,6 +62,7 @@ export class Leader implements Leadership, RoleBehaviour {
   private readonly reads: LeaderReads
   private readonly reporting: Reporting
   private readonly leases: LeaseKeeper
+  private readonly indexes: IndexBuilder
   private readonly traces: WriteTraces
   private readonly beatPace: BeatPace
 
@@ -90,6 +92,7 @@ export class Leader implements Leadership, RoleBehaviour {
     this.memory = log.memory
     this.gate = new WriteGate(node, { catchingUp, changes, disks, leases, log, space, transfer })
     this.proposals = new Proposals(node, { catchingUp, health, leases, log, replication }, this.gate)
+    this.indexes = new IndexBuilder(node, { gate: this.gate, log, space })
     this.takeWaiting()
   }
 
@@ -166,6 +169,7 @@ export class Leader implements Leadership, RoleBehaviour {
       // Keep-alives may have arrived in this turn, so only now is it clear what has ended.
       leases.decide(!transfer.isUnderWay)
       leases.ask()
+      this.indexes.advance()
       // One append tells a follower about new entries, the commit index and the round.
       if (transfer.isUnderWay || node.closing) replication.release()
       replication.flush()
@@ -186,6 +190,7 @@ export class Leader implements Leadership, RoleBehaviour {
     // Entries often need less memory than was set aside for them, and no further message may come.
     if (waitsForMemory && !log.memory.holdsWrites) node.turn.goOn()
     leases.beginSoon()
+    if (node.turn.next === null && this.indexes.isDue) node.turn.goOn()
     // Callers may read the state at once, so they are answered when it is consistent.
     node.answerCallers()
   }
@@ -311,6 +316,7 @@ export class Leader implements Leadership, RoleBehaviour {
     this.health.offer()
     if (node.replica?.isLeaving === true) this.handOverBeforeClosing()
     if (!this.transfer.isUnderWay) this.log.history.cut()
+    this.indexes.advance(true)
     this.digestCheck.tick()
   }
 

@@ -4,6 +4,7 @@
  * A role's timer and its fibers for peers live in the role's scope and end with it. Unread messages go to the next
  * role.
  */
+import { warnOfFlawedIndexes } from "../indexes/FillingWarnings.ts"
 import { Effect, FiberMap, Queue, type Scope } from "effect"
 import type { StorageFailed } from "../../DistKvError.ts"
 import type { NodeId } from "../../domain/Identity.ts"
@@ -86,6 +87,7 @@ const lead = Effect.fnUntraced(function*(
   yield* Effect.forkScoped(heartbeatTimer(node, (now) => leader.maySkipBeat(now)))
   yield* Effect.forkScoped(quorumTimer(node, () => leader.quorumLateAt))
   yield* Effect.forkScoped(warnOfSlowdowns(node))
+  yield* Effect.forkScoped(warnOfFlawedIndexes(node))
   // If a peer's fiber fails, the log is damaged. That ends the node, not only the fiber.
   yield* Effect.raceFirst(pump(node, inbox, leader), Effect.andThen(FiberMap.join(peers), Effect.never))
   leader.end()

@@ -103,8 +103,9 @@ export class ClusterSpace {
     const roomsOfVoters: Array<number> = []
     const backlogsLeft: Array<number> = []
     const countedRooms: Array<number> = []
+    // An entry of an index may be as long as the write that makes it.
     const findBacklogLeft = ({ checkpointed, room }: SpaceReport): number =>
-      limitBacklog(room) - log.bytesAfter(checkpointed)
+      limitBacklog(room) / (1 + machine.tables.indexes.mostPerKey) - log.bytesAfter(checkpointed)
     let voters = 0
     let leastRoom = own.room
     for (const { id, standing } of membership.members) {

@@ -65,9 +65,9 @@ export class Headroom {
 
   /** True if the write may go on. Otherwise it has been refused or parked. */
   admit(write: PendingWrite): boolean {
-    const { log, space, writes } = this.node
+    const { log, machine, space, writes } = this.node
     const { length } = write.record
-    const unmeasured = growthFactor * (log.totalBytes - this.measuredLogBytes)
+    const unmeasured = (growthFactor + machine.tables.indexes.mostPerKey) * (log.totalBytes - this.measuredLogBytes)
     // Far from the limits, no record is decoded.
     if (unmeasured + length + this.shareBytes < this.countLeftFor("cache entries")) return true
     const data = findRefusableData(write.record)

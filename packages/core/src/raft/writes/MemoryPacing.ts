@@ -5,9 +5,10 @@
  *
  * Invariant: below the bound, a write of any size is taken. So the first one in line fits once a checkpoint has begun.
  */
+import { guessChanges } from "../../store/Commands.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { LogIndex } from "../../domain/Position.ts"
-import { deletionBytes, estimateRecordMemory } from "../../store/keys/CheckpointMemory.ts"
+import { deletionBytes, estimateRecordMemory, indexEntryBytes } from "../../store/keys/CheckpointMemory.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { Overtaking } from "./Overtaking.ts"
 import type { PendingWrite } from "./PendingWrite.ts"
@@ -21,6 +22,8 @@ export class MemoryPacing {
   private readonly overtaking = new Overtaking()
   /** The estimated memory of this leader's entries that are not applied yet. */
   private loggedBytes = 0
+  /** The keys that they change. Each may remove and add an entry in every index that covers it. */
+  private loggedChanges = 0
   /** The last index of the checkpoint before the one whose reserve is being used. */
   private reserveIndex = -1
 
@@ -32,15 +35,19 @@ export class MemoryPacing {
 
   logged({ record }: LogEntry): void {
     this.loggedBytes += estimateRecordMemory(record)
+    this.loggedChanges += guessChanges(record)
   }
 
   applied({ index, record }: LogEntry): void {
-    if (index >= this.firstIndex) this.loggedBytes -= estimateRecordMemory(record)
+    if (index < this.firstIndex) return
+    this.loggedBytes -= estimateRecordMemory(record)
+    this.loggedChanges -= guessChanges(record)
   }
 
   get holdsWrites(): boolean {
     const { machine, space } = this.node
-    const share = (machine.checkpointMemory + this.loggedBytes) / machine.checkpointMemoryBound
+    const entryBytes = 2 * machine.tables.indexes.mostPerKey * this.loggedChanges * indexEntryBytes
+    const share = (machine.checkpointMemory + this.loggedBytes + entryBytes) / machine.checkpointMemoryBound
     // On a full disk, no checkpoint would end the wait, and the write gets its own refusal.
     if (share < 1 / 2 || !space.fitsCheckpoint) return false
     // While keys are overdue, writers get only half, so that they cannot outrun the expiry.
@@ -55,14 +62,20 @@ export class MemoryPacing {
 
   /** The most keys that may expire in one command, so that it fits in the reserve. */
   get maxExpiringKeys(): number {
-    return Math.ceil(reserveShare * this.node.machine.checkpointMemoryBound / deletionBytes)
+    return Math.ceil(this.reserveBytes / deletionBytes)
+  }
+
+  /** The part of the reserve for records. The rest is for their entries in indexes. */
+  private get reserveBytes(): number {
+    const { machine } = this.node
+    return reserveShare * machine.checkpointMemoryBound / (1 + machine.tables.indexes.mostPerKey)
   }
 
   /** True if a new write may enter the log although `holdsWrites` is true. */
   letsOvertake(write: PendingWrite): boolean {
     const { machine, writes } = this.node
     const frozenIndex = machine.applied - machine.unfrozen.entries
-    if (frozenIndex !== this.reserveIndex) this.overtaking.reserveBytes = reserveShare * machine.checkpointMemoryBound
+    if (frozenIndex !== this.reserveIndex) this.overtaking.reserveBytes = this.reserveBytes
     this.reserveIndex = frozenIndex
     return this.overtaking.admit(write, writes.waiting, machine.ends)
   }

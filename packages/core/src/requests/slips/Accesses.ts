@@ -48,11 +48,18 @@ export const describeCollection = (prefix: string): CallTable => {
   const get = (key: string): Access => describeRead([key], [], prefix)
   const list = (range: TxnRange = {}): Access => describeRead([], [range], prefix)
   const set = (key: string): Access => describeWrite(prefix + key)
-  return { reads: { get, getEntry: get, list, entries: list }, writes: { set, update: set, delete: set } }
+  const getMany = (keys: ReadonlyArray<string>): Access => describeRead(keys, [], prefix)
+  return { reads: { get, getEntry: get, getMany, list, entries: list }, writes: { set, update: set, delete: set } }
+}
+
+/** Any write to a collection may change the answer of a lookup. */
+export const describeIndexCalls = (prefix: string): CallTable => {
+  const lookUp = (): Access => describeRead([], [{}], prefix)
+  return { reads: { get: lookUp, list: lookUp }, writes: {} }
 }
 
 export const storeCalls: CallTable = {
-  reads: { ...describeCollection("").reads, getMany: (keys: ReadonlyArray<string>) => describeRead(keys) },
+  reads: describeCollection("").reads,
   writes: {
     set: describeWrite,
     delete: describeWrite,

@@ -1,9 +1,11 @@
 /** The keys that rights reach. A range must lie within one prefix: nothing is ever filtered. */
+import { findIndexRequest, type IndexRequest } from "../../domain/indexes/IndexRequest.ts"
+import { findIndexed, indexInterval, indexRoot } from "../../domain/indexes/Layout.ts"
 import { InvalidRequest } from "../../DistKvError.ts"
 import { findClaim, type JobClaim } from "../../domain/calls/JobClaim.ts"
 import { findUnchangedRange } from "../../domain/calls/UnchangedRange.ts"
 import { compareKeys } from "../../domain/Entry.ts"
-import { keysWith } from "../../domain/KeyInterval.ts"
+import { intersect, keysWith } from "../../domain/KeyInterval.ts"
 import { type AccessRole, hasRole, type Rights } from "../../domain/Rights.ts"
 import { ticketsPrefix } from "../../recipes/Tickets.ts"
 import { answered } from "../../requests/Answers.ts"
@@ -35,14 +37,38 @@ const outside = ({ name, prefixes }: Rights, what: string): InvalidRequest =>
 const reachesTickets = ({ prefixes }: Rights, range: Selection): boolean =>
   prefixes.some((prefix) => isInside(ticketsPrefix + prefix, range))
 
+/** The keys of indexes are told apart first, because a prefix such as `.distkv/` must not reach them. */
+const meetsIndexes = ({ from, key, prefix, to }: Selection): boolean =>
+  key?.startsWith(indexRoot) === true ||
+  (prefix !== undefined && intersect(keysWith(prefix), indexInterval) !== null) ||
+  (from !== undefined && intersect({ from, to: to ?? null }, indexInterval) !== null)
+
+/** An index shows the fields of all its records, so reading it takes a prefix that covers its whole collection. */
+const denyIndex = (rights: Rights, range: Selection): Denial => {
+  const indexed = findIndexed(range.key ?? range.prefix ?? range.from ?? "")
+  return indexed !== null && isInside(indexed.stem, range)
+    ? denyCollection(rights, indexed.prefix)
+    : outside(rights, `a range with keys below "${indexRoot}"`)
+}
+
+const denyCollection = (rights: Rights, prefix: string): Denial =>
+  rights.prefixes.length === 0 || rights.prefixes.some((allowed) => prefix.startsWith(allowed))
+    ? null
+    : outside(rights, `an index needs the right to its whole collection, but ${JSON.stringify(prefix)}`)
+
+/** The store refuses these writes only from level 5 on. */
+const denyIndexWrite = (rights: Rights, range: Selection): Denial =>
+  rights.prefixes.length > 0 && meetsIndexes(range) ? outside(rights, `a write below "${indexRoot}"`) : null
+
 export const denyKey = (rights: Rights, key: string): Denial => {
+  if (rights.prefixes.length > 0 && key.startsWith(indexRoot)) return denyIndex(rights, { key })
   for (const prefix of rights.prefixes) if (key.startsWith(prefix)) return null
   return rights.prefixes.length === 0 || reachesTickets(rights, { key })
     ? null
     : outside(rights, `the key ${JSON.stringify(key)}`)
 }
 
-export const denyWrite = (rights: Rights, key: string): Denial => denyRole(rights, "write") ?? denyKey(rights, key)
+export const denyWrite = (rights: Rights, key: string): Denial => denyRole(rights, "write") ?? denyIndexWrite(rights, { key }) ?? denyKey(rights, key)
 
 /** If keys are named in several ways at once, each of them must be inside. */
 const isInside = (allowed: string, { all, from, key, prefix, to }: Selection): boolean => {
@@ -53,11 +79,16 @@ const isInside = (allowed: string, { all, from, key, prefix, to }: Selection): b
   return end === null || (to !== undefined && to !== "" && compareKeys(to, end) <= 0)
 }
 
-export const denyRange = (rights: Rights, range: Selection): Denial =>
-  rights.prefixes.length === 0 || rights.prefixes.some((prefix) => isInside(prefix, range)) ||
-    reachesTickets(rights, range)
-    ? null
-    : outside(rights, "the range")
+export const denyRange = (rights: Rights, range: Selection): Denial => {
+  if (rights.prefixes.length === 0) return null
+  const isWithinPrefix = rights.prefixes.some((prefix) => isInside(prefix, range))
+  const namesIndex = (range.key ?? range.prefix ?? range.from)?.startsWith(indexRoot) === true
+  if (namesIndex || (isWithinPrefix && meetsIndexes(range))) return denyIndex(rights, range)
+  return isWithinPrefix || reachesTickets(rights, range) ? null : outside(rights, "the range")
+}
+
+export const denyRangeWrite = (rights: Rights, range: Selection): Denial =>
+  denyRole(rights, "write") ?? denyRange(rights, range) ?? denyIndexWrite(rights, range)
 
 export const denyAny = <A>(items: ReadonlyArray<A>, deny: (item: A) => Denial): Denial =>
   items.reduce<Denial>((denial, item) => denial ?? deny(item), null)
@@ -67,7 +98,7 @@ const denyOperation = (rights: Rights, op: Op): Denial => {
   if ("list" in op) return denyRange(rights, op.list)
   if ("set" in op) return denyWrite(rights, op.set.key)
   if ("delete" in op) return denyWrite(rights, op.delete.key)
-  if ("deleteRange" in op) return denyRole(rights, "write") ?? denyRange(rights, op.deleteRange)
+  if ("deleteRange" in op) return denyRangeWrite(rights, op.deleteRange)
   return invalid("an operation must be one of: get, list, set, delete, deleteRange")
 }
 
@@ -78,11 +109,17 @@ const denyGuard = (rights: Rights, guard: Guard): Denial => {
 }
 
 const denyClaim = (rights: Rights, claim: JobClaim | undefined): Denial =>
-  claim === undefined ? null : denyRole(rights, "write") ?? denyRange(rights, { prefix: `${claim.queue}/` })
+  claim === undefined ? null : denyRangeWrite(rights, { prefix: `${claim.queue}/` })
+
+const denyIndexRequest = (rights: Rights, request: IndexRequest | undefined): Denial =>
+  request === undefined
+    ? null
+    : (request.action === "inspect" ? null : denyRole(rights, "write")) ?? denyCollection(rights, request.prefix)
 
 export const operationsOf = (txn: Txn): ReadonlyArray<Op> => [...txn.then ?? [], ...txn.else ?? []]
 
 /** Guards count as reads, and both branches count, whichever is taken. */
 export const denyTxn = (rights: Rights, txn: Txn): Denial =>
   denyAny(txn.if ?? [], (guard) => denyGuard(rights, guard)) ??
-    denyAny(operationsOf(txn), (op) => denyOperation(rights, op)) ?? denyClaim(rights, findClaim(txn))
+    denyAny(operationsOf(txn), (op) => denyOperation(rights, op)) ?? denyClaim(rights, findClaim(txn)) ??
+    denyIndexRequest(rights, findIndexRequest(txn))

@@ -21,6 +21,7 @@ import {
   denyAny,
   denyKey,
   denyRange,
+  denyRangeWrite,
   denyRole,
   denyTxn,
   denyWrite,
@@ -88,7 +89,7 @@ const restrictWrites = (kv: Service, rights: Rights, own: Owner): Writes => {
     setMany: (entries, options = {}) =>
       write(denyAny(entries, ([key]) => denyWrite(rights, key)), options, (rest) => kv.setMany(entries, rest)),
     delete: (key, options = {}) => write(denyWrite(rights, key), options, (rest) => kv.delete(key, rest)),
-    deleteRange: (options) => write(readOnly ?? denyRange(rights, options), options, kv.deleteRange),
+    deleteRange: (options) => write(denyRangeWrite(rights, options), options, kv.deleteRange),
     txn: (txn, options = {}) =>
       writeLeased(denyTxn(rights, txn), options, () => findExisting(txn), (rest) => chooseTxn(kv, own, txn)(txn, rest)),
     openSession: (options) => unless(readOnly, () => own.openSession(options)),

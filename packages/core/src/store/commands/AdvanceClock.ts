@@ -3,6 +3,8 @@
  *
  * Payload: term u64, milliseconds u64, the most keys to delete u16.
  */
+import { type EntryPlan, planDeletes } from "../indexes/EntryPlan.ts"
+import { addEntryEvents, findPlan, withPlan } from "../indexes/Planning.ts"
 import { putU16, putU64 } from "../../domain/Bytes.ts"
 import { type CommandOf, maxDeleteRange } from "../../domain/Command.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
@@ -30,12 +32,23 @@ export const advanceClock: Definition<CommandOf<"AdvanceClock">> = {
   },
 
   prepare: ({ most, ms }, source) =>
-    new KeyPrefetch(source, source.ends.readDue(ms, most), () => source.ends.due(ms, most)),
+    withPlan(
+      source,
+      new KeyPrefetch(source, source.ends.readDue(ms, most), () => source.ends.due(ms, most)),
+      // The clock never goes back, so `apply` finds the same keys.
+      () => planDeletes(source, source.ends.due(Math.max(ms, source.leases.clock.ms), most), true)
+    ),
 
-  apply: (view, counters, { most, ms, term }, { ends, leases }) => {
+  apply: (view, counters, { most, ms, term }, cluster) => {
+    const { ends, leases, tables } = cluster
     leases.advance({ term, ms })
-    const events = deleteKeys(view, counters, ends.due(leases.clock.ms, most), true)
-    return { outcome: { _tag: "Deleted", revision: counters.revision, deleted: events.length }, events }
+    const due = ends.due(leases.clock.ms, most)
+    const plan = tables.indexes.mostPerKey === 0 ? null : findPlan(view, planDeletes(cluster, due, true)) as EntryPlan
+    const events = deleteKeys(view, counters, due.slice(0, plan?.taken), true)
+    return {
+      outcome: { _tag: "Deleted", revision: counters.revision, deleted: events.length },
+      events: addEntryEvents(counters, events, plan)
+    }
   },
 
   featureOf: () => "leases",

@@ -2,6 +2,7 @@
  * The definition of one kind of command. Each kind has a file in this folder, and a line in
  * the table of `store/Commands.ts`.
  */
+import type { IndexSource } from "../indexes/EntryPlan.ts"
 import type { Command } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
 import type { Feature } from "../../domain/Features.ts"
@@ -17,14 +18,14 @@ import type { Applied, KeyValueView, StoreCounters } from "./KeyValue.ts"
 import type { Prepared, PreparedSource } from "./Prepared.ts"
 
 /** The replicated state beside the keys. */
-export interface ClusterState {
+export interface ClusterState extends IndexSource {
   /** The last entry applied before the command. */
   readonly applied: LogIndex
   readonly membership: Membership
   readonly sessions: WriteSessions
   readonly leases: Leases
   readonly ends: KeyExpiry
-  readonly tables: Pick<RowTables, "tokens" | "sessionOwners" | "leaseMarks">
+  readonly tables: Pick<RowTables, "tokens" | "sessionOwners" | "leaseMarks" | "indexes">
   readonly tokenChanges: TokenChanges
   readonly configure: (membership: Membership) => void
 }

@@ -1,4 +1,6 @@
 /** Deletes one key. Payload: flags u8 (1 guarded, 2 previous), u8 0, key length u16, [revision u64], key. */
+import { planWrites } from "../indexes/EntryPlan.ts"
+import { addEntryEvents, findPlan } from "../indexes/Planning.ts"
 import { putText, putU16, putU64 } from "../../domain/Bytes.ts"
 import type { CommandOf, Outcome } from "../../domain/Command.ts"
 import type { Entry } from "../../domain/Entry.ts"
@@ -40,14 +42,18 @@ export const deleteOne: Definition<CommandOf<"Delete">> = {
       : { _tag: "Delete", key, ifRevision, previous: true }
   },
 
-  apply: (view, counters, { ifRevision, key, previous }) => {
+  apply: (view, counters, { ifRevision, key, previous }, cluster) => {
     const current = view.metadata(key) ?? null
     if (!holds(ifRevision, current)) return compareFailed(view, counters, key)
     if (current === null) return nothing(outcomeOf(counters.revision, previous === true ? null : undefined))
+    const plan = cluster.tables.indexes.concerns(key)
+      ? findPlan(view, planWrites(cluster, [{ entry: null, before: current }]))
+      : null
+    if (plan?._tag === "IndexRefused") return nothing(plan)
     const deleted = previous === true ? view.get(key) : undefined
     const revision = nextRevision(counters)
-    const event = deleteEvent(counters, revision, 0, current)
-    return { outcome: outcomeOf(revision, deleted, 1), events: [event] }
+    const events = addEntryEvents(counters, [deleteEvent(counters, revision, 0, current)], plan)
+    return { outcome: outcomeOf(revision, deleted, 1), events }
   },
 
   featureOf: ({ previous }) => previous === true ? "past" : null,

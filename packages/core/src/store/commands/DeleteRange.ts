@@ -1,10 +1,14 @@
 /**
  * Deletes all entries of a range at one revision, or with a limit the first ones in key order. Without a limit, a range
- * of more than `maxDeleteRange` entries is refused.
+ * of more than `maxDeleteRange` entries is refused. The keys of indexes are left out, but the entries of the deleted
+ * records count.
  *
  * Payload: form u8 (0 prefix, 1 between, 2 all), flags u8 (1 from, 2 to, 4 limited), [limit u16],
  * [lengths of the texts u16], texts.
  */
+import { findOpenParts, isClosed } from "../indexes/ClosedKeys.ts"
+import { type IndexSource, planDeletes } from "../indexes/EntryPlan.ts"
+import { addEntryEvents, type BeginPlan, findPlan, toKeys, withPlan } from "../indexes/Planning.ts"
 import { getU16, putText, putU16 } from "../../domain/Bytes.ts"
 import { type CommandOf, type KeyRange, maxDeleteRange } from "../../domain/Command.ts"
 import type { Entry } from "../../domain/Entry.ts"
@@ -13,8 +17,8 @@ import type { ByteReader } from "../../formats/ByteReader.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import type { Scan } from "../../ports/StateStore.ts"
 import { type Definition, ordinary } from "./Definition.ts"
-import { deleteEvent, nextRevision, nothing } from "./KeyValue.ts"
-import { RangeSearch } from "./RangeSearch.ts"
+import { deleteEvent, type KeyValueView, nextRevision, nothing } from "./KeyValue.ts"
+import { RangeSearch, takeFirst } from "./RangeSearch.ts"
 import { boundBytes, keyBytes, readBound, readKey } from "./Texts.ts"
 
 const prefixForm = 0
@@ -56,7 +60,21 @@ const readRange = (reader: ByteReader, form: number, flags: number): KeyRange =>
   }
 }
 
-export const deleteRange: Definition<CommandOf<"DeleteRange">> = {
+type DeleteRange = CommandOf<"DeleteRange">
+
+const findScans = ({ membership }: IndexSource, { range }: DeleteRange): ReadonlyArray<Scan> =>
+  findOpenParts(rangeOf(range), isClosed(membership))
+
+/** One more than may be deleted shows that the range has more. */
+const findEntries = (view: KeyValueView, source: IndexSource, command: DeleteRange): ReadonlyArray<Entry> =>
+  takeFirst(view, findScans(source, command), (command.limit ?? maxDeleteRange) + 1)
+
+const beginPlan = (source: IndexSource, { limit }: DeleteRange, found: ReadonlyArray<Entry>): ReturnType<BeginPlan> =>
+  source.tables.indexes.mostPerKey === 0 || found.length > maxDeleteRange && limit === undefined
+    ? null
+    : planDeletes(source, toKeys(found.slice(0, limit)), limit !== undefined)
+
+export const deleteRange: Definition<DeleteRange> = {
   ...ordinary,
 
   encode: ({ limit, range }) => {
@@ -91,25 +109,28 @@ export const deleteRange: Definition<CommandOf<"DeleteRange">> = {
   guessChanges: (record) =>
     (record[recordHeaderBytes + 1]! & limited) === 0 ? 1 : getU16(record, recordHeaderBytes + 2),
 
-  prepare: ({ limit, range }, source) => new RangeSearch(source, rangeOf(range), limit ?? maxDeleteRange),
+  prepare: (command, source) =>
+    withPlan(
+      source,
+      new RangeSearch(source, findScans(source, command), command.limit ?? maxDeleteRange),
+      (view) => beginPlan(source, command, findEntries(view, source, command))
+    ),
 
-  apply: (view, counters, { limit, range }) => {
-    const doomed: Array<Entry> = []
-    let isMore = false
-    for (const entry of view.scan(rangeOf(range))) {
-      if (doomed.length === (limit ?? maxDeleteRange)) {
-        isMore = true
-        break
-      }
-      doomed.push(entry)
-    }
-    if (isMore && limit === undefined) {
+  apply: (view, counters, command, cluster) => {
+    const found = findEntries(view, cluster, command)
+    if (found.length > maxDeleteRange && command.limit === undefined) {
       return nothing({ _tag: "TooManyEntries", revision: counters.revision, limit: maxDeleteRange })
     }
-    if (doomed.length === 0) return nothing({ _tag: "Deleted", revision: counters.revision, deleted: 0 })
+    if (found.length === 0) return nothing({ _tag: "Deleted", revision: counters.revision, deleted: 0 })
+    const plan = findPlan(view, beginPlan(cluster, command, found))
+    if (plan?._tag === "IndexRefused") return nothing(plan)
     const revision = nextRevision(counters)
-    const events = doomed.map((entry, position) => deleteEvent(counters, revision, position, entry))
-    return { outcome: { _tag: isMore ? "DeletedFirst" : "Deleted", revision, deleted: events.length }, events }
+    const events = found.slice(0, plan?.taken ?? command.limit)
+      .map((entry, position) => deleteEvent(counters, revision, position, entry))
+    return {
+      outcome: { _tag: events.length < found.length ? "DeletedFirst" : "Deleted", revision, deleted: events.length },
+      events: addEntryEvents(counters, events, plan)
+    }
   },
 
   featureOf: ({ limit }) => limit === undefined ? null : "limitedDeletes",

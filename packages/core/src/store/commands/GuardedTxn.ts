@@ -7,6 +7,8 @@
  * as in `jobs/ClaimPart.ts`, if it is wide the high bytes of the three numbers, then all guards and operations as in
  * `TxnParts.ts`. The sizes of its reads of the past may follow (`PastReadSizes.ts`).
  */
+import type { EntryPlan } from "../indexes/EntryPlan.ts"
+import { addEntryEvents, findPlan } from "../indexes/Planning.ts"
 import type { JobClaim } from "../../domain/calls/JobClaim.ts"
 import { countGuardedEntries, unchangedRangeLevel, unchangedRangeRefusal } from "../../domain/calls/UnchangedRange.ts"
 import { wideTxnLevel, wideTxnRefusal } from "../../domain/calls/WideTxn.ts"
@@ -28,7 +30,7 @@ import { grantBytes, putGrant, readGrant, tryGrant } from "./GrantLease.ts"
 import { partOfClaim, readClaim } from "./jobs/ClaimPart.ts"
 import { type Applied, deleteEvent, nextRevision, nothing, putEvent, type StoreCounters } from "./KeyValue.ts"
 import { putSizes, readSizes, sizesBytes } from "./PastReadSizes.ts"
-import { PreparedTxn } from "./PreparedTxn.ts"
+import { beginTxnPlan, prepareTxn } from "./PreparedTxn.ts"
 import { partBytes, partOfOperation, putPart, readOperation } from "./TxnParts.ts"
 import { type Executed, type FinishedTxn, runOnView, TxnRun } from "./TxnRun.ts"
 import { partOfAnyGuard, readAnyGuard } from "./UnchangedPart.ts"
@@ -139,18 +141,21 @@ export const guardedTxn: Definition<GuardedTxn> = {
 
   guessChanges: countLongerBranch,
 
-  prepare: (command, source) => new PreparedTxn(source, (mode) => new TxnRun(source, command, mode)),
+  prepare: (command, source) => prepareTxn(source, (mode) => new TxnRun(source, command, mode)),
 
   apply: (view, counters, command, cluster) => {
-    const { changes, end } = view.txn ??
+    const finished = view.txn ??
       runOnView(view, counters, cluster, (source, mode) => new TxnRun(source, command, mode))
+    const { changes, end } = finished
     if (end._tag !== "Executed") return nothing(end)
+    const plan = findPlan(view, beginTxnPlan(cluster, finished))
+    if (plan?._tag === "IndexRefused") return nothing(plan)
     const { succeeded } = end
     const refusal = succeeded && command.grant !== undefined
       ? tryGrant(command.grant, counters.revision, cluster)
       : null
     if (refusal !== null) return nothing(refusal)
-    return makeChanges(counters, end, changes)
+    return makeChanges(counters, end, changes, plan)
   },
 
   isForwardable: ({ guards, otherwise, whenHeld }, maxValueBytes) =>
@@ -188,7 +193,8 @@ export const guardedTxn: Definition<GuardedTxn> = {
 export const makeChanges = (
   counters: StoreCounters,
   { deleted, responses, succeeded, taken }: Executed,
-  changes: FinishedTxn["changes"]
+  changes: FinishedTxn["changes"],
+  plan: EntryPlan | null
 ): Applied => {
   const revision = changes.length === 0 ? counters.revision : nextRevision(counters)
   const events = changes.map(({ attachment, before, entry }, position) =>
@@ -197,7 +203,7 @@ export const makeChanges = (
       : putEvent(counters, revision, position, entry.key, entry.value, attachment, before)
   )
   const outcome = { _tag: "TxnDone", revision, succeeded, deleted, responses } as const
-  return { outcome: taken === undefined ? outcome : Object.assign(outcome, { taken }), events }
+  return { outcome: taken === undefined ? outcome : Object.assign(outcome, { taken }), events: addEntryEvents(counters, events, plan) }
 }
 
 export const readAll = <A>(reader: ByteReader, count: number, read: (reader: ByteReader) => A): ReadonlyArray<A> => {

@@ -11,6 +11,7 @@
  * - a command that is refused changes nothing;
  * - `compactRevision` never falls and never passes the revision.
  */
+import type { Planned } from "../indexes/EntryPlan.ts"
 import { utf8Length } from "../../domain/Bytes.ts"
 import type { Outcome } from "../../domain/Command.ts"
 import type { Entry, EntryMetadata, Key } from "../../domain/Entry.ts"
@@ -35,6 +36,10 @@ export interface KeyValueView {
   readonly eventAt: (revision: Revision, key?: Key) => HistoryEvent | undefined
   /** For a txn that was executed over several turns: its result. */
   readonly txn?: FinishedTxn | undefined
+  /** The same for the search of a range, … */
+  readonly found?: ReadonlyArray<Entry> | undefined
+  /** … and for the changes of index entries. */
+  readonly plan?: Planned | undefined
 }
 
 type Counted = "revision" | "compactRevision" | "historyBytes" | "historyCutBytes" | "keys"

@@ -1,9 +1,19 @@
 /** Executes a txn over several turns. Applying it then only makes the changes. */
+import { isClosed } from "../indexes/ClosedKeys.ts"
+import { type IndexSource, planWrites } from "../indexes/EntryPlan.ts"
+import { type BeginPlan, concernsIndexes, withPlan } from "../indexes/Planning.ts"
 import type { KeyValueView } from "./KeyValue.ts"
 import type { Prepared, PreparedSource } from "./Prepared.ts"
 import type { FinishedTxn, Running, TxnMode } from "./TxnRun.ts"
 
-export class PreparedTxn implements Prepared {
+/** The changes of entries that follow from a txn. */
+export const beginTxnPlan = (source: IndexSource, { changes, end, size }: FinishedTxn): ReturnType<BeginPlan> =>
+  end._tag === "Executed" && concernsIndexes(source, changes) ? planWrites(source, changes, size) : null
+
+export const prepareTxn = (source: PreparedSource, begin: (mode: TxnMode) => Running): Prepared =>
+  withPlan(source, new PreparedTxn(source, begin), (view) => beginTxnPlan(source, view.txn!))
+
+class PreparedTxn implements Prepared {
   private readonly run: Running
   private readonly source: PreparedSource
   private finished: FinishedTxn | null = null
@@ -13,7 +23,7 @@ export class PreparedTxn implements Prepared {
   constructor(source: PreparedSource, begin: (mode: TxnMode) => Running) {
     const { compactRevision: readableFrom, revision } = source.counters
     this.source = source
-    this.run = begin({ at: revision, revision, readableFrom, tables: source })
+    this.run = begin({ at: revision, revision, readableFrom, tables: source, areIndexesClosed: isClosed(source.membership) })
   }
 
   get isDone(): boolean {

@@ -5,6 +5,8 @@
  * 4 leased, 8 a time to live, 16 keeps its lease, 32 keeps its value), u8 0, key length u16, value length u32,
  * [revision u64], [lease u64], [time to live u64], key, value.
  */
+import { planWrites } from "../indexes/EntryPlan.ts"
+import { addEntryEvents, findPlan } from "../indexes/Planning.ts"
 import { putBytes, putText, putU16, putU32, putU64 } from "../../domain/Bytes.ts"
 import type { CommandOf } from "../../domain/Command.ts"
 import { type LeaseId, maxLeaseKeys, maxTtlMs } from "../../domain/Lease.ts"
@@ -89,7 +91,7 @@ export const put: Definition<Put> = {
     const current = view.metadata(command.key) ?? null
     if (!holds(command.ifRevision, current)) return compareFailed(view, counters, command.key)
     return attachedFlags(command) === 0
-      ? set(view, counters, command, command.value, detached, current)
+      ? set(view, counters, command, command.value, detached, current, cluster)
       : setAttached(view, counters, command, current, cluster)
   },
 
@@ -106,12 +108,17 @@ const set = (
   { key, previous: wanted }: Put,
   value: Uint8Array,
   attachment: Attachment,
-  current: StoredMetadata | null
+  current: StoredMetadata | null,
+  cluster: ClusterState
 ): Applied => {
+  const plan = cluster.tables.indexes.concerns(key)
+    ? findPlan(view, planWrites(cluster, [{ entry: { key, value, leaseId: attachment.leaseId }, before: current }]))
+    : null
+  if (plan?._tag === "IndexRefused") return nothing(plan)
   const previous = wanted && current !== null ? view.get(key) ?? null : null
   const revision = nextRevision(counters)
-  const event = putEvent(counters, revision, 0, key, value, attachment, current)
-  return { outcome: { _tag: "Put", revision, created: current === null, previous }, events: [event] }
+  const events = addEntryEvents(counters, [putEvent(counters, revision, 0, key, value, attachment, current)], plan)
+  return { outcome: { _tag: "Put", revision, created: current === null, previous }, events }
 }
 
 const setAttached = (
@@ -132,5 +139,5 @@ const setAttached = (
       return nothing({ _tag: attachment, revision, limit: maxLeaseKeys })
   }
   const value = command.keepValue === true ? view.get(command.key)!.value : command.value
-  return set(view, counters, command, value, attachment, current)
+  return set(view, counters, command, value, attachment, current, cluster)
 }

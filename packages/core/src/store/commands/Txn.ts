@@ -4,6 +4,8 @@
  * Payload: number of guards u16 (0), of puts u16, of operations of the else branch u16 (0); then for each put: key
  * length u16, kind of operation u16 (0), value length u32, key, value. Versions up to 0.7.0 refuse more than 128 puts.
  */
+import { type IndexSource, planWrites } from "../indexes/EntryPlan.ts"
+import { addEntryEvents, type BeginPlan, findPlan, toKeys, withPlan } from "../indexes/Planning.ts"
 import { getU16, putBytes, putText, putU16, putU32 } from "../../domain/Bytes.ts"
 import { wideTxnLevel, wideTxnRefusal } from "../../domain/calls/WideTxn.ts"
 import { type CommandOf, maxTxnOperations, maxWideTxnOperations } from "../../domain/Command.ts"
@@ -15,6 +17,11 @@ import { type Definition, ordinary } from "./Definition.ts"
 import { KeyPrefetch } from "./KeyPrefetch.ts"
 import { nextRevision, nothing, putEvent } from "./KeyValue.ts"
 import { keyBytes, readKey } from "./Texts.ts"
+
+const beginPlan = (source: IndexSource, { puts }: CommandOf<"Txn">): ReturnType<BeginPlan> =>
+  puts.some(({ key }) => source.tables.indexes.concerns(key))
+    ? planWrites(source, puts.map((put) => ({ entry: { ...put, leaseId: null }, before: source.metadata(put.key) ?? null })))
+    : null
 
 export const txn: Definition<CommandOf<"Txn">> = {
   ...ordinary,
@@ -62,15 +69,19 @@ export const txn: Definition<CommandOf<"Txn">> = {
 
   guessChanges: (record) => getU16(record, recordHeaderBytes + 2),
 
-  prepare: ({ puts }, source) => new KeyPrefetch(source, [].values(), () => puts.map(({ key }) => key)),
+  prepare: (command, source) =>
+    withPlan(source, new KeyPrefetch(source, [].values(), () => toKeys(command.puts)), () => beginPlan(source, command)),
 
-  apply: (view, counters, { puts }) => {
+  apply: (view, counters, command, cluster) => {
+    const { puts } = command
     if (puts.length === 0) return nothing({ _tag: "Done", revision: counters.revision })
+    const plan = findPlan(view, beginPlan(cluster, command))
+    if (plan?._tag === "IndexRefused") return nothing(plan)
     const revision = nextRevision(counters)
     const events = puts.map(({ key, value }, position) =>
       putEvent(counters, revision, position, key, value, detached, view.metadata(key) ?? null)
     )
-    return { outcome: { _tag: "Done", revision }, events }
+    return { outcome: { _tag: "Done", revision }, events: addEntryEvents(counters, events, plan) }
   },
 
   isForwardable: ({ puts }, maxValueBytes) => puts.every((put) => put.value.length <= maxValueBytes),

@@ -8,11 +8,12 @@
  * Invariant: a txn that is applied depends on the log alone. Its reads, counts and deletes are within `maxTxnEntries`
  * and `maxTxnBytes`, or it is refused. Before the feature `measuredTxns`, this excludes its reads of earlier revisions.
  */
+import { findOpenParts, isClosed } from "../indexes/ClosedKeys.ts"
 import { utf8Length } from "../../domain/Bytes.ts"
 import type { JobClaim } from "../../domain/calls/JobClaim.ts"
 import { type CommandOf, maxWideTxnOperations, type Outcome } from "../../domain/Command.ts"
 import { addToCount, decodeCount, encodeCount } from "../../domain/counters/Count.ts"
-import type { Entry, Key } from "../../domain/Entry.ts"
+import { compareKeys, type Entry, type Key } from "../../domain/Entry.ts"
 import type { Revision } from "../../domain/Position.ts"
 import {
   type Increment,
@@ -54,6 +55,8 @@ export interface Executed {
 export interface FinishedTxn {
   readonly end: Executed | Refusal
   readonly changes: ReadonlyArray<KeyChange>
+  /** What it has counted against its limits. */
+  readonly size?: TxnSize
 }
 
 /** How to execute a txn. */
@@ -67,6 +70,8 @@ export interface TxnMode {
   readonly succeeded?: boolean
   /** The leases, if the txn is applied. Null if only its answer is missing; then it also reads earlier revisions. */
   readonly tables: LeaseTables | null
+  /** True if range deletes leave out the keys of indexes. */
+  readonly areIndexesClosed?: boolean
 }
 
 export type Running = Pick<TxnRun, "at" | "goOn">
@@ -118,7 +123,7 @@ export class TxnRun {
       if (done !== true) return null
       this.end = value
     }
-    return { end: this.end, changes: [...this.view.changes.values()] }
+    return { end: this.end, changes: [...this.view.changes.values()], size: this.size }
   }
 
   private *execute(): Generator<void, Executed | Refusal> {
@@ -259,17 +264,20 @@ export class TxnRun {
   }
 
   private *deleteRange({ limit, range }: TxnOperationOf<"DeleteRange">): Generator<void, TxnResponse> {
-    const scan = rangeOf(range)
+    const scans = findOpenParts(rangeOf(range), this.mode.areIndexesClosed === true)
     const doomed: Array<Entry> = []
     let more = false
-    yield* this.view.entries(scan, (entry) => {
-      more = doomed.length === limit
-      if (more) return false
-      doomed.push(entry)
-      return ++this.entries <= this.most
-    })
+    for (const scan of scans) {
+      if (more || this.entries > this.most) break
+      yield* this.view.entries(scan, (entry) => {
+        more = doomed.length === limit
+        if (more) return false
+        doomed.push(entry)
+        return ++this.entries <= this.most
+      })
+    }
     this.delete(doomed)
-    this.view.cleared(more ? { ...scan, to: `${doomed.at(-1)!.key}\0` } : scan)
+    for (const scan of scans) this.view.cleared(more ? endAfter(scan, doomed.at(-1)!.key) : scan)
     return limit === null ? { deleted: doomed.length } : { deleted: doomed.length, more }
   }
 
@@ -304,6 +312,10 @@ export class TxnRun {
   }
 }
 
+/** The part of a scan up to and including a key, which may lie beyond its end. */
+const endAfter = (scan: Scan, key: Key): Scan =>
+  scan.to !== null && compareKeys(scan.to, key) <= 0 ? scan : { ...scan, to: `${key}\0` }
+
 const weightOf = ({ key, value }: Entry): number => utf8Length(key) + value.length
 
 /** Executes a txn in one step, on any view of the present state. */
@@ -320,6 +332,6 @@ export const runOnView = (
     entryAt: (key) => view.get(key) ?? null,
     candidates: (scan) => candidatesOf(view.scan(scan))
   }
-  const mode = { at: revision, revision, readableFrom: compactRevision, tables }
+  const mode = { at: revision, revision, readableFrom: compactRevision, tables, areIndexesClosed: isClosed(tables.membership) }
   return begin(source, mode).goOn(Number.POSITIVE_INFINITY)!
 }

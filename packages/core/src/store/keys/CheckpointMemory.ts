@@ -15,6 +15,9 @@ const inlineBytes = 1024
 /** How often each stored byte is in memory at the peak. */
 const copies = 4
 
+/** About the memory for an entry of an index, which is short, and seldom a neighbour of the one before. */
+export const indexEntryBytes: number = objectBytes + pageBytes
+
 /** About the most memory for the deletion of a short key. */
 export const deletionBytes: number = objectBytes + pageBytes + copies * inlineBytes
 

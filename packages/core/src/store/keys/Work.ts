@@ -12,6 +12,8 @@ export const rowWork = 512
 export const keyWork = 64
 /** Reading an expiring key from the index of the store. */
 export const expiryWork = 2048
+/** Parsing a byte of JSON for an index. */
+export const parseWork = 4
 /** Finding an event of the history. */
 export const eventWork = 16 * 1024
 /** Sorting a run of changes for scans. */

@@ -10,6 +10,7 @@
  * A program that does not know a table rejects its rows as damaged. So a new table needs a level
  * (`domain/Features.ts`), and must have no rows until the membership has that level.
  */
+import { Indexes } from "./Indexes.ts"
 import { sessionKeyBytes, type SessionRow } from "../../domain/SessionRow.ts"
 import type { StateStore } from "../../ports/StateStore.ts"
 import { KeyExpiry } from "../expiry/KeyExpiry.ts"
@@ -35,6 +36,7 @@ export class RowTables {
   readonly sessionOwners = new SessionOwners(this.sessions, this.fingerprint)
   readonly termStarts = new TermStarts(this.fingerprint)
   readonly leaseMarks = new LeaseMarks(this.fingerprint)
+  readonly indexes = new Indexes(this.fingerprint)
   /** Each at the place of its number. */
   private readonly all: ReadonlyArray<RowTable>
 
@@ -47,6 +49,7 @@ export class RowTables {
       this.sessionOwners,
       this.termStarts,
       this.leaseMarks,
+      this.indexes,
       ...others
     ]
   }

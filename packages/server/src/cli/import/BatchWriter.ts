@@ -178,6 +178,7 @@ export class BatchWriter {
     if (!isRefusal(error)) return error
     const reason = error.message.replace(/^(if|then)\[\d+\]: /, "")
     const message = `${nameInput(this.#flags.file)}, ${describePlace(record)}: ${reason}`
-    return new InvalidRequest({ message, ...(error.tooLarge === true && { tooLarge: true }) })
+    const { duplicate, tooLarge } = error
+    return new InvalidRequest({ message, ...(tooLarge === true && { tooLarge }), ...(duplicate && { duplicate }) })
   }
 }

@@ -1,15 +1,15 @@
 /**
  * Recognizes the records that distkv's own features keep among the keys. They are valid only together, so only a backup
- * moves them. No prefix is reserved: a record is told by the form of its key, and by its value if a user's key could
+ * moves them. Only indexes have a reserved prefix: a record is told by the form of its key, and by its value if a user's key could
  * have that form. Records on a lease need no rule, since an import leaves out all of those.
  */
-import { splitReadyKey } from "@distkv/core/internal"
+import { indexRoot, splitReadyKey } from "@distkv/core/internal"
 import { findQueuePrefix, isStamp, readSchedule } from "@distkv/jobs/internal"
 import { isJournalKey } from "@distkv/redis/internal"
 import { Option } from "effect"
 
 export interface OwnRecord {
-  readonly kind: "tickets" | "redis" | "jobs" | "workflows"
+  readonly kind: "indexes" | "tickets" | "redis" | "jobs" | "workflows"
   readonly prefix: string
 }
 
@@ -71,6 +71,7 @@ export class OwnRecords {
 
   /** Undefined for a user's key. */
   find(key: string, value: Uint8Array): OwnRecord | undefined {
+    if (key.startsWith(indexRoot)) return { kind: "indexes", prefix: indexRoot }
     const tickets = ticket.exec(key)?.[1]
     if (tickets !== undefined) return { kind: "tickets", prefix: tickets }
     if (isOfJournal(key, value)) return { kind: "redis", prefix: "redis/" }

@@ -19,6 +19,7 @@ export interface ReportFlags {
 const maxPrefixes = 100
 
 const kindNames: Readonly<Record<OwnRecord["kind"], string>> = {
+  indexes: "entries of indexes, which the store makes itself",
   tickets: "tickets of modify",
   redis: "the Redis journal",
   jobs: "records of jobs",

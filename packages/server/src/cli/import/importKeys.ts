@@ -1,4 +1,5 @@
 /** Imports an export of distkv, Consul or etcd into a running cluster. */
+import { indexRoot } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { connect } from "../Connection.ts"
 import { type CommandFailed, PartlyDone } from "../ExitStatus.ts"
@@ -24,7 +25,7 @@ const selectRecords = (
   tally: Tally
 ): ReadonlyArray<ImportRecord> =>
   records.filter(({ format, hasFlags, isLeased, key, leftMs, value }) => {
-    const found = format === "distkv" ? own.find(key, value) : undefined
+    const found = format === "distkv" || key.startsWith(indexRoot) ? own.find(key, value) : undefined
     if (found !== undefined) tally.skipOwn(found)
     else if (isLeased) tally.skips.lease++
     else if (leftMs === 0 || (leftMs !== null && !withTtl)) tally.skips.ttl++

@@ -57,7 +57,9 @@ export class AppliedHistory {
         }
       }
     }
-    if (command._tag === "Txn") { for (const put of command.puts) this.noteValue(textOf(put.value), entry.index) }
+    if (command._tag === "Txn") {
+      for (const { key, value } of command.puts) if (!key.startsWith("n/")) this.noteValue(textOf(value), entry.index)
+    }
   }
 
   /** True for the first copy of a command. Determined independently of the production rule. */

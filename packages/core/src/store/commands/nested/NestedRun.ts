@@ -51,7 +51,7 @@ export class NestedRun implements Running {
     let finished: FinishedTxn | null
     while ((finished = run.goOn(this.view.most)) === null) yield
     const { changes, end } = finished
-    return end._tag === "Executed" ? { changes, end: { ...end, succeeded: changes.length > 0, taken } } : finished
+    return end._tag === "Executed" ? { ...finished, end: { ...end, succeeded: changes.length > 0, taken } } : finished
   }
 
   /** The limit that the guards have exceeded. */

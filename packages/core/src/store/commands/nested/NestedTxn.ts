@@ -4,6 +4,7 @@
  * Payload: numbers of forks u16 and of steps u16; for each fork its side u16 and its number of guards u16; for each
  * step its side u16; then all guards and operations as in `TxnParts.ts`.
  */
+import { findPlan } from "../../indexes/Planning.ts"
 import { getU16, putU16 } from "../../../domain/Bytes.ts"
 import { canBeNested, isEncodable, maxNestedParts, maxSide } from "../../../domain/calls/NestedTxn.ts"
 import type { CommandOf } from "../../../domain/Command.ts"
@@ -13,7 +14,7 @@ import { newRecord } from "../../../formats/RecordHeader.ts"
 import { type Definition, ordinary } from "../Definition.ts"
 import { changes, fits, makeChanges, readAll } from "../GuardedTxn.ts"
 import { nothing } from "../KeyValue.ts"
-import { PreparedTxn } from "../PreparedTxn.ts"
+import { beginTxnPlan, prepareTxn } from "../PreparedTxn.ts"
 import { partBytes, partOfOperation, partsOfNestedGuard, putPart, readNestedGuard, readOperation } from "../TxnParts.ts"
 import { runOnView } from "../TxnRun.ts"
 import { NestedRun } from "./NestedRun.ts"
@@ -64,12 +65,15 @@ export const nestedTxn: Definition<NestedTxn> = {
 
   guessChanges: (record) => getU16(record, recordHeaderBytes + 2),
 
-  prepare: (command, source) => new PreparedTxn(source, (mode) => new NestedRun(source, command, mode)),
+  prepare: (command, source) => prepareTxn(source, (mode) => new NestedRun(source, command, mode)),
 
   apply: (view, counters, command, cluster) => {
-    const { changes, end } = view.txn ??
+    const finished = view.txn ??
       runOnView(view, counters, cluster, (source, mode) => new NestedRun(source, command, mode))
-    return end._tag === "Executed" ? makeChanges(counters, end, changes) : nothing(end)
+    const { changes, end } = finished
+    if (end._tag !== "Executed") return nothing(end)
+    const plan = findPlan(view, beginTxnPlan(cluster, finished))
+    return plan?._tag === "IndexRefused" ? nothing(plan) : makeChanges(counters, end, changes, plan)
   },
 
   isForwardable: ({ steps }, maxValueBytes) =>

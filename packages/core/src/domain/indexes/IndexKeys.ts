@@ -1,0 +1,124 @@
+/**
+ * Turns a record into the keys of its entries. Replicas must agree on them, so the result depends on the arguments
+ * alone, on every runtime and in every later release. Golden tests pin it.
+ *
+ * - The value is UTF-8 and JSON, after one optional byte order mark, and nests at most 100 deep. Otherwise the record
+ *   is in no index.
+ * - A path follows the own properties of objects, and never enters an array. Of a repeated name, the last one counts.
+ * - A field must be a string, a finite number or a boolean. `-0` is 0.
+ *
+ * Each value is a tag, a text without U+0000, and U+0000. Values order like their keys, and no two have the same text:
+ *
+ * | value | tag and text |
+ * |---|---|
+ * | boolean | `b0` or `b1` |
+ * | number | `n`, and its 64 bits in hexadecimal: all inverted if it is negative, and otherwise only the sign |
+ * | string | `s`, and the string with four escapes |
+ *
+ * U+0000 and U+0001 become U+0001 and their digit. A lone surrogate cannot be in a key, so it and U+D7FF, which is the
+ * character before it, become U+D7FF and their code in hexadecimal.
+ */
+import { Result } from "effect"
+import { getText } from "../Bytes.ts"
+
+export type IndexValue = string | number | boolean
+
+/** What the keys of an index depend on. `base` is the prefix of its entries, and `paths` are its fields, split. */
+export interface IndexShape {
+  readonly prefix: string
+  readonly base: string
+  readonly paths: ReadonlyArray<ReadonlyArray<string>>
+}
+
+/** Runtimes differ in how deep their parsers can go. */
+const maxDepth = 100
+
+const quote = 0x22
+const backslash = 0x5c
+
+/** It is exact for valid JSON. All else is refused by the parser. */
+const isTooDeep = (bytes: Uint8Array): boolean => {
+  let depth = 0
+  for (let at = 0; at < bytes.length; at++) {
+    const byte = bytes[at]!
+    if (byte === quote) { for (at++; at < bytes.length && bytes[at] !== quote; at++) if (bytes[at] === backslash) at++ }
+    else if (byte === 0x5d || byte === 0x7d) depth--
+    else if ((byte === 0x5b || byte === 0x7b) && ++depth > maxDepth) return true
+  }
+  return false
+}
+
+/** The JSON of a stored value; undefined if it has none. */
+export const parseRecord = (value: Uint8Array): unknown => {
+  const text = value.length > maxDepth && isTooDeep(value) ? null : getText(value, 0, value.length)
+  if (text === null) return undefined
+  return Result.getOrUndefined(Result.try((): unknown => JSON.parse(text.startsWith("\ufeff") ? text.slice(1) : text)))
+}
+
+export const readField = (json: unknown, path: ReadonlyArray<string>): unknown => {
+  let found = json
+  for (const name of path) {
+    if (typeof found !== "object" || found === null || Array.isArray(found) || !Object.hasOwn(found, name)) {
+      return undefined
+    }
+    found = (found as Record<string, unknown>)[name]
+  }
+  return found
+}
+
+export const isIndexValue = (value: unknown): value is IndexValue =>
+  typeof value === "string" || typeof value === "boolean" || Number.isFinite(value)
+
+const bits = new DataView(new ArrayBuffer(8))
+
+const toHex = (word: number): string => (word >>> 0).toString(16).padStart(8, "0")
+
+const encodeNumber = (number: number): string => {
+  bits.setFloat64(0, number === 0 ? 0 : number)
+  const [high, low] = [bits.getUint32(0), bits.getUint32(4)]
+  return number < 0 ? toHex(~high) + toHex(~low) : toHex(high | 0x8000_0000) + toHex(low)
+}
+
+// With the flag u, the surrogates of a pair do not match.
+// oxlint-disable-next-line no-control-regex
+const escaped = /[\0\x01\ud7ff-\udfff]/gu
+
+const escape = (character: string): string => {
+  const code = character.charCodeAt(0)
+  return (code <= 1 ? "\x01" : "\ud7ff") + code.toString(16)
+}
+
+export const encodeValue = (value: IndexValue): string =>
+  typeof value === "string"
+    ? `s${value.replace(escaped, escape)}\0`
+    : typeof value === "number"
+    ? `n${encodeNumber(value)}\0`
+    : `b${Number(value)}\0`
+
+/**
+ * For each index, the key of the record's entry, or null if it has none. A result may be longer than a key may be.
+ * `key` must begin with the prefix of each index.
+ */
+export const toIndexKeys = (
+  indexes: ReadonlyArray<IndexShape>,
+  key: string,
+  value: Uint8Array
+): ReadonlyArray<string | null> => {
+  const json = parseRecord(value)
+  return indexes.map(({ base, paths, prefix }) => {
+    let entry = base
+    for (const path of paths) {
+      const field = readField(json, path)
+      if (!isIndexValue(field)) return null
+      entry += encodeValue(field)
+    }
+    return entry + key.slice(prefix.length)
+  })
+}
+
+/** Where the record's key begins in the key of an entry. What comes before is the same for equal values. */
+export const findRecordStart = (base: string, fields: number, entry: string): number => {
+  let start = base.length
+  for (let left = fields; left > 0; left--) start = entry.indexOf("\0", start) + 1
+  return start
+}

@@ -1,0 +1,28 @@
+/** The keys of entries are stored, and replicas must agree on them. `npm run runtimes` checks the same examples. */
+import { assert, it } from "@effect/vitest"
+import { findRecordStart, toIndexKeys } from "../../src/domain/indexes/IndexKeys.ts"
+import { findIndexed, toCopyKey, toCopyText, toEntryBase } from "../../src/domain/indexes/Layout.ts"
+import golden from "./goldenKeys.json" with { type: "json" }
+
+const base = ".distkv/index/3:😀//17/"
+
+it("the keys of an index name its collection", () => {
+  assert.strictEqual(toEntryBase("😀/", 17), base)
+  assert.strictEqual(toCopyKey({ prefix: "u/", on: ["a.b", "c"], unique: true }), '.distkv/index/2:u//unique/["a.b","c"]')
+  assert.strictEqual(toCopyKey({ prefix: "u", on: ["a"], unique: false }), '.distkv/index/1:u/plain/["a"]')
+  assert.strictEqual(toCopyText(17, "ready"), '{"id":17,"state":"ready"}')
+  assert.deepStrictEqual(findIndexed(`${base}x`), { prefix: "😀/", stem: ".distkv/index/3:😀//" })
+  for (const rest of ["", "2:u/", "2:u/x", "02:u//", "9:u//", ":/"]) assert.isNull(findIndexed(`.distkv/index/${rest}`))
+})
+
+it.each(golden)("the entry for $name", ({ entry, hex, on, value }) => {
+  const index = { prefix: "😀/", base, paths: on.map((path) => path.split(".")) }
+  const [key] = toIndexKeys([index], "😀/k\0", hex === undefined ? Buffer.from(value) : Buffer.from(hex, "hex"))
+  assert.strictEqual(key, entry === null ? null : `${base}${entry}k\0`)
+  if (typeof key === "string") assert.strictEqual(key.slice(findRecordStart(base, on.length, key)), "k\0")
+})
+
+it("a value of a million brackets is in no index", () => {
+  const value = Buffer.from(`{"a":1,"b":${"[".repeat(500_000)}${"]".repeat(500_000)}}`)
+  assert.deepStrictEqual(toIndexKeys([{ prefix: "u/", base, paths: [["a"]] }], "u/k", value), [null])
+})

@@ -1,0 +1,161 @@
+/**
+ * The indexes of a random run. On each node, clients write records, declare and drop indexes, and look records up.
+ *
+ * I302: a lookup returns what a sorted array of the records gives at its revision. Unless it is stale, that revision is
+ * not behind one that was answered before it began. The page of a transaction also holds right before its commit.
+ */
+import { Collection, type DistKv, Transaction } from "@distkv/core"
+import { Effect, Option, Schema } from "effect"
+import { byBytes } from "../clients/StoredEntries.ts"
+import { type Moment, StoreMoments } from "../clients/StoreMoments.ts"
+import type { Prng } from "../world/Prng.ts"
+import type { SimCluster } from "../world/SimCluster.ts"
+import type { SimNode } from "../world/SimNode.ts"
+import { compareValueLists, compareValues, readValues, type Spec, type Value, writeCopyKey, writeEntry } from "./IndexModel.ts"
+import { drawName, drawRecord, drawValue, specs, writeAtRandom } from "./IndexWrites.ts"
+
+interface Query {
+  readonly prefix: ReadonlyArray<Value>
+  readonly from?: Value | undefined
+  readonly to?: Value | undefined
+  readonly reverse: boolean
+  readonly limit: number
+}
+
+interface Lookup {
+  readonly spec: Spec
+  readonly query: Query
+  /** For a transaction: the key that its commit has created. */
+  readonly at: number | string
+  readonly records: ReadonlyArray<{ readonly key: string; readonly modRevision: number }>
+  readonly count?: number | undefined
+}
+
+const timeout = 2000
+
+const drawQuery = ({ on }: Spec, random: Prng): Query => {
+  const prefix = on.slice(random.int(0, on.length)).map(() => random.pick(["x", drawValue(random)]))
+  const drawBound = () => prefix.length < on.length && random.chance(0.3) ? drawValue(random) : undefined
+  return { prefix, from: drawBound(), to: drawBound(), reverse: random.chance(0.5), limit: random.pick([1, 3, 100]) }
+}
+
+/** All records that match, in the order of the query. */
+const select = ({ entries, leased }: Moment, spec: Spec, id: number, query: Query): ReadonlyArray<string> => {
+  const { from, prefix, reverse, to } = query
+  const matching = [...entries].flatMap(([key, { modRevision, value }]) => {
+    if (leased?.has(key) === true || writeEntry({ ...spec, id }, key, value)?.fits !== true) return []
+    const values = readValues(spec, value)!
+    const isInside = compareValueLists(values.slice(0, prefix.length), prefix) === 0 &&
+      (from === undefined || compareValues(values[prefix.length]!, from) >= 0) &&
+      (to === undefined || compareValues(values[prefix.length]!, to) < 0)
+    return isInside ? { key, modRevision, values } : []
+  }).sort((a, b) => compareValueLists(a.values, b.values) || byBytes(a.key, b.key))
+  return (reverse ? matching.reverse() : matching).map(({ key, modRevision }) => `${key}@${modRevision}`)
+}
+
+const open = ({ on, prefix, unique }: Spec) =>
+  Collection.make(prefix, Schema.Unknown, { indexes: { one: { on, unique: unique as true } } })
+
+export class IndexLoad {
+  private readonly cluster: SimCluster
+  private readonly isLoaded: () => boolean
+  private readonly spanMs: number
+  private readonly lookups: Array<Lookup> = []
+  /** The highest revision in any answer. */
+  private highest = 0
+  private transactions = 0
+
+  constructor(cluster: SimCluster, isLoaded: () => boolean, electionTimeoutMs: number) {
+    this.cluster = cluster
+    this.isLoaded = isLoaded
+    this.spanMs = electionTimeoutMs
+  }
+
+  /** Starts the clients of a node that has just started. */
+  start(node: SimNode, random: Prng): void {
+    const { cluster: { nodes, world }, spanMs } = this
+    const repeat = (calls: ReadonlyArray<() => Effect.Effect<unknown, unknown, DistKv>>) =>
+      node.fork(Effect.forever(Effect.suspend(() =>
+        (this.isLoaded() ? random.pick(calls)() : Effect.void).pipe(
+          Effect.catch(() => Effect.void),
+          Effect.catchDefect((defect) => Effect.sync(() => world.violate("I302", `a call dies: ${String(defect)}`))),
+          Effect.andThen(Effect.sleep(random.exponential(nodes.size * spanMs / 20)))
+        )
+      )))
+    repeat([() => Effect.map(writeAtRandom(random, spanMs), (revision) => this.answered(revision))])
+    repeat([this.list, this.list, this.get, this.transact, this.write].map((call) => () => call(random, random.pick(specs))))
+  }
+
+  private answered(revision: number): void {
+    this.highest = Math.max(this.highest, revision)
+  }
+
+  private note(lookup: Lookup & { readonly at: number }, floor: number): void {
+    if (lookup.at < floor) this.cluster.world.violate("I302", `a lookup shows ${lookup.at} after an answer at ${floor}`)
+    this.answered(lookup.at)
+    this.lookups.push(lookup)
+  }
+
+  private readonly write = (random: Prng, spec: Spec) =>
+    Effect.flatMap(open(spec), (records) => {
+      const [name, record] = [drawName(random), JSON.parse(JSON.stringify(drawRecord(random)))]
+      return random.chance(0.5) ? records.set(name, record, { timeout }) : records.update(name, () => record, { timeout })
+    }).pipe(Effect.map(({ revision }) => this.answered(revision)))
+
+  private readonly list = Effect.fnUntraced({ self: this }, function*(this: IndexLoad, random: Prng, spec: Spec) {
+    const [query, consistency] = [drawQuery(spec, random), random.pick(["linearizable", "lease", "stale"] as const)]
+    const floor = consistency === "stale" ? 0 : this.highest
+    const page = yield* (yield* open(spec)).index.one.list({ ...query, consistency, count: true, timeout })
+    this.note({ spec, query, at: page.revision, records: page.entries, count: page.count }, floor)
+  })
+
+  private readonly get = Effect.fnUntraced({ self: this }, function*(this: IndexLoad, random: Prng, spec: Spec) {
+    if (!spec.unique) return
+    const [query, floor] = [{ prefix: spec.on.map(() => drawValue(random)), reverse: false, limit: 9 }, this.highest]
+    const entry = Option.getOrNull(yield* (yield* open(spec)).index.one.get(query.prefix, { timeout }))
+    if (entry !== null) this.note({ spec, query, at: entry.revision, records: [entry] }, floor)
+  })
+
+  private readonly transact = Effect.fnUntraced({ self: this }, function*(this: IndexLoad, random: Prng, spec: Spec) {
+    const [records, query, at] = [yield* open(spec), drawQuery(spec, random), `n/commit/${++this.transactions}`]
+    const page = yield* Transaction.run((tx) =>
+      Effect.tap(
+        tx.collection(records).index.one.list(query),
+        // The pause lets other writes come between the lookup and the commit.
+        () => Effect.andThen(Effect.sleep(this.spanMs / 10), tx.set(at, "", { ttl: this.spanMs }))
+      ), { timeout })
+    this.lookups.push({ spec, query, at, records: page.entries })
+  })
+
+  /** Waits until the last calls have ended and the leader has finished all indexes, and checks all answers. */
+  judge(): void {
+    const { cluster } = this
+    cluster.run(timeout + 1000)
+    const model = new StoreMoments(cluster.view.applied.commands)
+    cluster.until("the end of all fillings and drops (I303)", () => {
+      model.goOn()
+      return specs.every((spec) => (readCopy(model.present.entries, spec)?.state ?? "ready") === "ready")
+    }, 60 * this.spanMs)
+    const commits = new Map<number | string, number>()
+    model.moments.forEach(({ changed }, revision) => commits.has(changed[0] ?? "") || commits.set(changed[0] ?? "", revision))
+    for (const lookup of this.lookups) {
+      this.check(lookup, model.moments[typeof lookup.at === "number" ? lookup.at : commits.get(lookup.at)! - 1]!)
+    }
+  }
+
+  private check({ at, count, query, records, spec }: Lookup, moment: Moment): void {
+    const { view: { coverage }, world } = this.cluster
+    const copy = readCopy(moment.entries, spec)
+    const title = `at ${at}, ${JSON.stringify(query)} of ${JSON.stringify(spec)}`
+    if (copy?.state !== "ready") return world.violate("I302", `${title} has read an index that is ${copy?.state}`)
+    const all = select(moment, spec, copy.id, query)
+    const found = records.map(({ key, modRevision }) => `${spec.prefix}${key}@${modRevision}`)
+    if (found.join() !== all.slice(0, query.limit).join() || (count ?? all.length) !== all.length) {
+      world.violate("I302", `${title} returns ${found.join()} of ${count}, but there were ${all.join()}`)
+    }
+    if (found.length > 0) coverage.happened(typeof at === "number" ? "lookup with records" : "lookup in a transaction")
+  }
+}
+
+const readCopy = (entries: Moment["entries"], spec: Spec): { readonly id: number; readonly state: string } | null =>
+  JSON.parse(entries.get(writeCopyKey(spec))?.value ?? "null")

@@ -2,8 +2,8 @@
  * The clients of a random run whose calls are not in its history: those of leases, tokens, counters, nested txns and
  * indexes.
  */
-import { IndexLoad } from "./indexes/IndexLoad.ts"
 import { CounterLoad } from "./CounterLoad.ts"
+import { IndexLoad } from "./indexes/IndexLoad.ts"
 import { LeaseLoad } from "./LeaseLoad.ts"
 import { NestedLoad } from "./NestedLoad.ts"
 import type { SimPlan } from "./SimPlan.ts"

@@ -4,10 +4,10 @@
  * Each class of faults is disabled in about half of the runs (swarm testing), because some bugs appear only without
  * certain other faults. Classes can also be disabled by hand to shrink a failure.
  */
-import { withIndexes } from "./indexes/IndexPlan.ts"
 import { ownFeatures, type SettingsInput } from "@distkv/core"
 import { baseline, feature } from "@distkv/core/internal/simulator"
 import type { Workload } from "./clients/SimClient.ts"
+import { withIndexes } from "./indexes/IndexPlan.ts"
 import { atLevel } from "./world/Levels.ts"
 import { calmNetwork, type NetworkFaults } from "./world/NetworkFaults.ts"
 import { makePrng, type Prng } from "./world/Prng.ts"

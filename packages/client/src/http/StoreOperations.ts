@@ -28,7 +28,7 @@ import { Result, Schema } from "effect"
 import { onlyReads } from "../calls/Kinds.ts"
 import { toBase64 } from "../contract/Base64.ts"
 import { idempotencyHeaders } from "../contract/Idempotency.ts"
-import { toTxnResult, WholeTxnResultJson, txnText } from "../contract/TxnWire.ts"
+import { toTxnResult, txnText, WholeTxnResultJson } from "../contract/TxnWire.ts"
 import {
   DeleteJson,
   DeleteRangeJson,

@@ -1,5 +1,4 @@
 /** Collections, as their callers see them. See `docs/guides/collections.md`. */
-import type { CollectionIndexes } from "./indexes/IndexCalls.ts"
 import type { Effect, Option, Scope, Stream } from "effect"
 import type {
   AtRevision,
@@ -28,6 +27,7 @@ import type { Entry } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { DeleteOp, GetOp, Guard, ListOp, SetOp } from "../Txn.ts"
 import type { DecodeFailed } from "./DecodeFailed.ts"
+import type { CollectionIndexes } from "./indexes/IndexCalls.ts"
 
 /** An entry with its decoded value. The key is relative to the collection's prefix. */
 export interface CollectionEntry<A> extends Omit<Entry, "key" | "value"> {

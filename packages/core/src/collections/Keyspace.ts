@@ -1,7 +1,6 @@
 /** Translates between the keys and values of a collection and those of the store. */
-import type { LeaseOption } from "../DistKv.ts"
-import type { IndexSet } from "./indexes/IndexSet.ts"
 import { Effect, Predicate } from "effect"
+import type { LeaseOption } from "../DistKv.ts"
 import type { InvalidRequest } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { keysWith } from "../domain/KeyInterval.ts"
@@ -10,6 +9,7 @@ import { type Codec, type Replaced, runCodec } from "./Codec.ts"
 import type { CollectionEntry, CollectionRange } from "./CollectionCalls.ts"
 import { DecodeFailed } from "./DecodeFailed.ts"
 import { captureLayout, type Layout } from "./fields/Layout.ts"
+import type { IndexSet } from "./indexes/IndexSet.ts"
 import type { UnknownFields } from "./UnknownFields.ts"
 
 /** The field in which a collection of either API has its `Keyspace`, for transactions. A spread copies it. */
@@ -26,7 +26,12 @@ export class Keyspace<A, In> {
   private readonly codec: Codec<A, In>
   private readonly unknownFields: UnknownFields<A, In> | null
 
-  constructor(prefix: string, codec: Codec<A, In>, unknownFields: UnknownFields<A, In> | null, indexes: IndexSet | null) {
+  constructor(
+    prefix: string,
+    codec: Codec<A, In>,
+    unknownFields: UnknownFields<A, In> | null,
+    indexes: IndexSet | null
+  ) {
     this.indexes = indexes
     this.prefix = prefix
     this.codec = codec

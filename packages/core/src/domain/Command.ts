@@ -1,11 +1,11 @@
 /** The commands of the replicated state machine, and the outcomes of applying them: equal on every node. */
-import { IndexFlaw, indexNumbers, IndexSpec, maxIndexStep } from "./indexes/Definition.ts"
 import { Schema } from "effect"
 import { JobClaim } from "./calls/JobClaim.ts"
 import { Forks, NestedSteps } from "./calls/NestedTxn.ts"
 import { UnchangedGuard } from "./calls/UnchangedRange.ts"
 import { Entry, Key } from "./Entry.ts"
 import { NodeId } from "./Identity.ts"
+import { IndexFlaw, indexNumbers, IndexSpec, maxIndexStep } from "./indexes/Definition.ts"
 import { KeyRange, maxDeleteRange } from "./KeyRange.ts"
 import { LeaseId, LeaseOwner, maxLeasesAtOnce, Ttl } from "./Lease.ts"
 import { Membership } from "./Membership.ts"

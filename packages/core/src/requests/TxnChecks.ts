@@ -1,6 +1,4 @@
 /** Checks the arguments of `txn`, and makes its command. */
-import { findIndexRequest } from "../domain/indexes/IndexRequest.ts"
-import { checkIndexRequest } from "./IndexChecks.ts"
 import { InvalidRequest } from "../DistKvError.ts"
 import { findUnknownName } from "../domain/calls/Capture.ts"
 import { findClaim } from "../domain/calls/JobClaim.ts"
@@ -8,6 +6,7 @@ import { isError } from "../domain/calls/Realms.ts"
 import { countGuardedEntries, findUnchangedRange, type UnchangedGuard } from "../domain/calls/UnchangedRange.ts"
 import { type CommandOf, type Grant, maxWideTxnOperations } from "../domain/Command.ts"
 import { isBound } from "../domain/Entry.ts"
+import { findIndexRequest } from "../domain/indexes/IndexRequest.ts"
 import type { Revision } from "../domain/Position.ts"
 import {
   Comparison,
@@ -23,6 +22,7 @@ import { type Checked, checkFlag, checkRevision, invalid, isObject, keyOf } from
 import { checkClaim } from "./ClaimChecks.ts"
 import { grantOf } from "./GrantChecks.ts"
 import { checkIncrement, incrementNames } from "./IncrementChecks.ts"
+import { checkIndexRequest } from "./IndexChecks.ts"
 import { atOf, pageOf } from "./Requests.ts"
 import { checkValue, checkWrittenValue, deleteRangeCommand } from "./WriteChecks.ts"
 
@@ -212,7 +212,8 @@ const checkGrant = (given: NonNullable<Txn["grant"]>, whenHeld: ReadonlyArray<Tx
 }
 
 export const txnCommand = (txn: Txn, maxValueBytes: number): Checked<CommandOf<"GuardedTxn">> => {
-  const flaw = checkFields("a txn", txn, txnNames) ?? (findIndexRequest(txn) === undefined ? null : checkIndexRequest(txn))
+  const flaw = checkFields("a txn", txn, txnNames) ??
+    (findIndexRequest(txn) === undefined ? null : checkIndexRequest(txn))
   if (flaw !== null) return flaw
   const guards = checkEach("if", txn.if, checkAnyGuard)
   if (guards instanceof InvalidRequest) return guards

@@ -1,5 +1,4 @@
 /** Serves callers: their requests become messages to the role fiber, and settled requests become results. */
-import { explainIndexRefusal } from "../requests/IndexChecks.ts"
 import { Cause, Duration, Effect, Exit, Result } from "effect"
 import type { Done } from "../DirectCalls.ts"
 import type { Consistency } from "../DistKv.ts"
@@ -27,6 +26,7 @@ import { holdsLease } from "../raft/reads/VoteWithholding.ts"
 import type { Admission } from "../raft/roles/Admission.ts"
 import { type PendingWrite, pendingWrite, type WriteSettlement } from "../raft/writes/PendingWrite.ts"
 import type { Checked } from "../requests/Checks.ts"
+import { explainIndexRefusal } from "../requests/IndexChecks.ts"
 import type { ReadDemand } from "../requests/Requests.ts"
 import type { Place } from "../requests/SessionChecks.ts"
 import { encodeCommand, flawOfLevel, missingFeature } from "../store/Commands.ts"

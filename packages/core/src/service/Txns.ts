@@ -7,9 +7,6 @@
  *
  * Reads of earlier revisions are measured before the txn is proposed (`store/commands/PastReadSizes.ts`).
  */
-import { findIndexRequest } from "../domain/indexes/IndexRequest.ts"
-import { isClosed } from "../store/indexes/ClosedKeys.ts"
-import { serveIndexRequest } from "./IndexCalls.ts"
 import { Effect, Exit } from "effect"
 import type { DirectCalls } from "../DirectCalls.ts"
 import type { DistKv, WriteOptions } from "../DistKv.ts"
@@ -24,6 +21,7 @@ import {
 import { findUpgradeUse } from "../domain/calls/UpgradeRequest.ts"
 import type { CommandOf, Outcome } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
+import { findIndexRequest } from "../domain/indexes/IndexRequest.ts"
 import { maxLeases } from "../domain/Lease.ts"
 import { hasFeature } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
@@ -47,10 +45,12 @@ import { writeOptions } from "../requests/WriteChecks.ts"
 import { missingFeature } from "../store/Commands.ts"
 import { measurePastReads } from "../store/commands/PastReadSizes.ts"
 import { type FinishedTxn, type Running, type TxnMode, TxnRun } from "../store/commands/TxnRun.ts"
+import { isClosed } from "../store/indexes/ClosedKeys.ts"
 import type { Txn, TxnResult } from "../Txn.ts"
 import type { Calls, Look } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
 import { finishFirstLevel } from "./FinishUpgrade.ts"
+import { serveIndexRequest } from "./IndexCalls.ts"
 import { leastTtl, tooManyLeases } from "./LeaseCalls.ts"
 import { measured, workLimit } from "./LongReads.ts"
 import { readTimes, withTime } from "./TimeLeft.ts"
@@ -81,7 +81,13 @@ export const runLook = (node: NodeState, begin: (mode: TxnMode) => Running): Loo
     if (run === null || readableFrom !== machine.readableFrom) {
       const { revision } = machine
       readableFrom = machine.readableFrom
-      run = begin({ at: revision, revision, readableFrom, tables: null, areIndexesClosed: isClosed(machine.membership) })
+      run = begin({
+        at: revision,
+        revision,
+        readableFrom,
+        tables: null,
+        areIndexesClosed: isClosed(machine.membership)
+      })
     }
     if (run.at < readableFrom) return Exit.fail(answered(() => new Compacted({ compactRevision: readableFrom })))
     const finished = run.goOn(machine.hasPast ? workLimit(node) : Number.POSITIVE_INFINITY)

@@ -4,9 +4,6 @@
  *
  * A command has exactly one encoding: a decoded command encodes to the same bytes again.
  */
-import { advanceIndex } from "./commands/indexes/AdvanceIndex.ts"
-import { declareIndex } from "./commands/indexes/DeclareIndex.ts"
-import { dropIndex } from "./commands/indexes/DropIndex.ts"
 import { getU64 } from "../domain/Bytes.ts"
 import { type Command, commandKind, type CommandOf } from "../domain/Command.ts"
 import type { Feature } from "../domain/Features.ts"
@@ -36,6 +33,9 @@ import { deleteRange } from "./commands/DeleteRange.ts"
 import { endLease } from "./commands/EndLease.ts"
 import { grantLease } from "./commands/GrantLease.ts"
 import { guardedTxn } from "./commands/GuardedTxn.ts"
+import { advanceIndex } from "./commands/indexes/AdvanceIndex.ts"
+import { declareIndex } from "./commands/indexes/DeclareIndex.ts"
+import { dropIndex } from "./commands/indexes/DropIndex.ts"
 import { markLeases } from "./commands/leases/MarkLeases.ts"
 import { nestedTxn } from "./commands/nested/NestedTxn.ts"
 import { noOp } from "./commands/NoOp.ts"

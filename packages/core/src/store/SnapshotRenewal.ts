@@ -7,7 +7,6 @@
  *
  * Revisions and log indexes, from which session ids derive, continue at the wall clock (`order/FirstRevision.ts`).
  */
-import { isOfIndex } from "./tables/Indexes.ts"
 import { feature, toLevelField } from "../domain/Features.ts"
 import type { ClusterId } from "../domain/Identity.ts"
 import { hasFeature, levelOf, type Membership, sessionNumber } from "../domain/Membership.ts"
@@ -18,6 +17,7 @@ import type { Token } from "../domain/Token.ts"
 import { SnapshotReader } from "../formats/SnapshotReader.ts"
 import { SnapshotWriter } from "../formats/SnapshotWriter.ts"
 import { isExpiryBlock, isOfTimedKey } from "./expiry/ExpiryRows.ts"
+import { isOfIndex } from "./tables/Indexes.ts"
 import { isOfClock } from "./tables/Leases.ts"
 import { numberIn, tableSpan } from "./tables/TableRow.ts"
 import { isOfToken, tokenIn } from "./tables/Tokens.ts"

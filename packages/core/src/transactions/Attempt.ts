@@ -3,15 +3,15 @@
  *
  * Each method takes effect when it is called, not when its Effect runs. So a read sees exactly the writes before it.
  */
-import type { KeyInterval } from "../domain/KeyInterval.ts"
-import type { Keyspace } from "../collections/Keyspace.ts"
 import { Effect, Exit } from "effect"
 import type { Layout } from "../collections/fields/Layout.ts"
+import type { Keyspace } from "../collections/Keyspace.ts"
 import type { DeleteOptions, ListResult } from "../DistKv.ts"
 import { type Compacted, CompareFailed, InvalidRequest, type ReadError } from "../DistKvError.ts"
 import { capture } from "../domain/calls/Capture.ts"
 import { SortedKeys } from "../domain/calls/SortedKeys.ts"
 import type { Entry } from "../domain/Entry.ts"
+import type { KeyInterval } from "../domain/KeyInterval.ts"
 import type { Revision } from "../domain/Position.ts"
 import { isIncrement } from "../domain/Txn.ts"
 import { checkOptions, refuse } from "../recipes/Arguments.ts"

@@ -1,19 +1,19 @@
 /** The typed values of a collection, within one run of a transaction. */
-import { takeOnly } from "../collections/indexes/IndexPages.ts"
-import type { Declaration } from "../collections/indexes/Declaration.ts"
-import type { IndexListOptions } from "../collections/indexes/IndexCalls.ts"
-import { checkGetQuery, checkQuery, type GivenQuery, queryNames } from "../collections/indexes/IndexQuery.ts"
-import { lookUpWithin } from "./AttemptIndex.ts"
-import type { LeaseOption, ListResult } from "../DistKv.ts"
 import { Effect } from "effect"
 import type { CollectionEntry, CollectionListOptions, CollectionPage } from "../collections/CollectionCalls.ts"
 import type { DecodeFailed } from "../collections/DecodeFailed.ts"
+import type { Declaration } from "../collections/indexes/Declaration.ts"
+import type { IndexListOptions } from "../collections/indexes/IndexCalls.ts"
+import { takeOnly } from "../collections/indexes/IndexPages.ts"
+import { checkGetQuery, checkQuery, type GivenQuery, queryNames } from "../collections/indexes/IndexQuery.ts"
 import { findKeyspace, type Keyspace } from "../collections/Keyspace.ts"
 import { checkRangeOptions, decodePage } from "../collections/Ranges.ts"
+import type { LeaseOption, ListResult } from "../DistKv.ts"
 import type { Compacted, ReadError } from "../DistKvError.ts"
 import { capture } from "../domain/calls/Capture.ts"
 import { type Checked, invalid } from "../requests/Checks.ts"
 import type { Attempt } from "./Attempt.ts"
+import { lookUpWithin } from "./AttemptIndex.ts"
 import type { Encoded } from "./Write.ts"
 
 type Read<A> = Effect.Effect<A, ReadError | Compacted | DecodeFailed>
@@ -62,7 +62,10 @@ export class AttemptCollection<A, In> {
 
   /** Makes the member `index` of either API. `get` is null for an index that is not unique. */
   mapIndexes<Index>(make: (lookups: AttemptLookups<A>) => Index): Readonly<Record<string, Index>> {
-    const named = Array.from(this.keys.indexes?.byName ?? [], ([name, one]) => [name, make(this.makeLookups(one))] as const)
+    const named = Array.from(
+      this.keys.indexes?.byName ?? [],
+      ([name, one]) => [name, make(this.makeLookups(one))] as const
+    )
     return Object.fromEntries(named)
   }
 

@@ -41,7 +41,9 @@ export const lookUpWithin = (
   const { prefix } = declaration.spec
   return attempt.hasWritten(keysWith(prefix))
     ? refuse(
-      `the transaction has written to ${JSON.stringify(prefix)}, and an index shows its writes only after the commit: ` +
+      `the transaction has written to ${
+        JSON.stringify(prefix)
+      }, and an index shows its writes only after the commit: ` +
         "look up first, and then write"
     )
     : read(attempt, set, declaration, query)

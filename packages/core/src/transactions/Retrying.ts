@@ -48,7 +48,9 @@ const repeat = Effect.fnUntraced(function*<A, E, R>(
     if (Exit.isFailure(exit)) return yield* exit
     yield* attempt.checkLateWrites()
     if (attempt.writes.size + attempt.guards.length === 0) return exit.value
-    for (const { indexes } of attempt.collections) if (indexes !== null) yield* indexes.awaitWritable(deadline.timeout())
+    for (const { indexes } of attempt.collections) {
+      if (indexes !== null) yield* indexes.awaitWritable(deadline.timeout())
+    }
     const commit = yield* prepareCommit(attempt)
     if ((yield* turn.awaitRivals(attempt)) && attempt.reader.revision !== undefined) continue
     // A commit just before the deadline would end a series of clear conflicts with an unknown outcome.

@@ -1,9 +1,9 @@
 /** Transactions as functions, as their callers see them. See `docs/guides/transactions.md`. */
-import type { TransactionIndexes } from "../collections/indexes/IndexCalls.ts"
 import type { Effect, Option } from "effect"
 import type { Collection } from "../collections/Collection.ts"
 import type { CollectionEntry, CollectionListOptions, CollectionPage } from "../collections/CollectionCalls.ts"
 import type { DecodeFailed } from "../collections/DecodeFailed.ts"
+import type { TransactionIndexes } from "../collections/indexes/IndexCalls.ts"
 import type {
   AttachOptions,
   DeleteOptions,

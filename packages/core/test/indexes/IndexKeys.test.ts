@@ -8,7 +8,10 @@ const base = ".distkv/index/3:😀//17/"
 
 it("the keys of an index name its collection", () => {
   assert.strictEqual(toEntryBase("😀/", 17), base)
-  assert.strictEqual(toCopyKey({ prefix: "u/", on: ["a.b", "c"], unique: true }), '.distkv/index/2:u//unique/["a.b","c"]')
+  assert.strictEqual(
+    toCopyKey({ prefix: "u/", on: ["a.b", "c"], unique: true }),
+    '.distkv/index/2:u//unique/["a.b","c"]'
+  )
   assert.strictEqual(toCopyKey({ prefix: "u", on: ["a"], unique: false }), '.distkv/index/1:u/plain/["a"]')
   assert.strictEqual(toCopyText(17, "ready"), '{"id":17,"state":"ready"}')
   assert.deepStrictEqual(findIndexed(`${base}x`), { prefix: "😀/", stem: ".distkv/index/3:😀//" })

@@ -13,9 +13,13 @@ const User = Schema.Struct({ mail: Schema.String })
 const makeUsers = Collection.make("users/", User, { indexes: { byMail: { on: ["mail"], unique: true } } })
 const makePlain = Collection.make("users/", User, { indexes: { byMail: { on: ["mail"] } } })
 
-const request = (index: object) => DistKv.use((kv) => Effect.map(kv.txn({ index } as Txn), (result) => findIndexStatuses(result)!))
+const request = (index: object) =>
+  DistKv.use((kv) => Effect.map(kv.txn({ index } as Txn), (result) => findIndexStatuses(result)!))
 const inspect = request({ action: "inspect", prefix: "" })
-const dropFirst = Effect.flatMap(inspect, ([index]) => request({ action: "drop", prefix: index!.prefix, id: index!.id }))
+const dropFirst = Effect.flatMap(
+  inspect,
+  ([index]) => request({ action: "drop", prefix: index!.prefix, id: index!.id })
+)
 
 const store = (count: number) =>
   DistKv.use((kv) => kv.setMany(Array.from({ length: count }, (_, n) => [`users/${n}`, `{"mail":"m${n}"}`])))
@@ -87,7 +91,10 @@ describe("during the filling", () => {
     for (const call of waiting) {
       assert.match(cluster.call(follower, failure(call)), /^DeadlineExceeded: .* has indexed \d+ of the older records/)
     }
-    cluster.call(follower, Effect.all([users.get("1"), users.list(), users.delete("2"), plain.set("new", { mail: "n" })]))
+    cluster.call(
+      follower,
+      Effect.all([users.get("1"), users.list(), users.delete("2"), plain.set("new", { mail: "n" })])
+    )
     assert.strictEqual(cluster.call(follower, inspect)[0]?.state, "filling")
     assert.match(cluster.call(follower, failure(users.set("twin", twin, { timeout: "60s" }))), /same value/)
   })
@@ -99,7 +106,13 @@ describe("during the filling", () => {
     const revisions: Array<number> = []
     for (let n = 0; n < 200; n++) {
       const write = n % 7 === 6 ? users.delete("a") : users.set("a", { mail: `a${n}` })
-      cluster.fork(follower, Effect.map<{ readonly revision: number }, unknown, never, void>(write, ({ revision }) => void (revisions[n] = revision)))
+      cluster.fork(
+        follower,
+        Effect.map<{ readonly revision: number }, unknown, never, void>(
+          write,
+          ({ revision }) => void (revisions[n] = revision)
+        )
+      )
       cluster.run(n % 3 === 0 ? 0 : 5)
     }
     cluster.run(2000)
@@ -167,7 +180,8 @@ describe("a token", () => {
   it("for a part of the collection writes, and gets refusals, but no lookups", () => {
     const { cluster, follower, leader } = withOlderRecords(2)
     cluster.call(leader, list)
-    const set = (mail: string) => using("write", ["users/a"], Effect.flatMap(makeUsers, (users) => users.set("a", { mail })))
+    const set = (mail: string) =>
+      using("write", ["users/a"], Effect.flatMap(makeUsers, (users) => users.set("a", { mail })))
     cluster.call(follower, set("new"))
     assert.match(cluster.call(follower, failure(set("m1"))), /same value/)
     assert.match(cluster.call(follower, failure(using("write", ["users/a"], list))), /right to its whole collection/)
@@ -183,7 +197,14 @@ describe("a token", () => {
     const stem = ".distkv/index/6:users//"
     type Call = (own: typeof kv) => Effect.Effect<unknown, { readonly _tag: string }>
     const isDenied = (prefix: string) => (call: Call): boolean =>
-      cluster.call(leader, using("write", [prefix], Effect.match(DistKv.use(call), { onSuccess: () => false, onFailure: (error) => "denied" in error })))
+      cluster.call(
+        leader,
+        using(
+          "write",
+          [prefix],
+          Effect.match(DistKv.use(call), { onSuccess: () => false, onFailure: (error) => "denied" in error })
+        )
+      )
     const reads: ReadonlyArray<Call> = [
       (own) => own.get(key),
       (own) => own.getMany([key]),
@@ -191,7 +212,9 @@ describe("a token", () => {
       (own) => own.txn({ then: [Op.list({ from: stem, to: `${stem}z` })] })
     ]
     const never: ReadonlyArray<Call> = [
-      ...[".", ".distkv/", ".distkv/index/", ".distkv/index/6:users/"].map((prefix): Call => (own) => own.list({ prefix })),
+      ...[".", ".distkv/", ".distkv/index/", ".distkv/index/6:users/"].map((prefix): Call => (own) =>
+        own.list({ prefix })
+      ),
       (own) => own.list({ from: stem, to: ".distkv/index/7" }),
       (own) => own.list({ from: ".distkv/a", to: ".distkv/z" }),
       (own) => own.set(key, ""),

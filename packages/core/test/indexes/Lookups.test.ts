@@ -10,12 +10,14 @@ import { Collection, type Compacted, DistKv, DistKvLayer, Transaction } from "..
 const withStore = (
   name: string,
   check: (kv: DistKv["Service"]) => Effect.fn.Return<void, unknown, DistKv | Scope.Scope>
-) => it.live(name, () => DistKv.use((kv) => Effect.gen(() => check(kv))).pipe(Effect.provide(DistKvLayer.memory)), 60_000)
+) =>
+  it.live(name, () => DistKv.use((kv) => Effect.gen(() => check(kv))).pipe(Effect.provide(DistKvLayer.memory)), 60_000)
 
 const failure = (call: Effect.Effect<unknown, { readonly _tag: string; readonly message: string }, DistKv>) =>
   Effect.map(Effect.flip(call), ({ _tag, message }) => `${_tag}: ${message}`)
 
-const keysOf = ({ entries }: { readonly entries: ReadonlyArray<{ readonly key: string }> }) => entries.map(({ key }) => key)
+const keysOf = ({ entries }: { readonly entries: ReadonlyArray<{ readonly key: string }> }) =>
+  entries.map(({ key }) => key)
 
 const characters = [..."\0\x01\x02 /01aé\ud7ff\ue000\uffff😀\u{10ffff}", "\ud800", "\udfff"]
 const numbers = [0, -0, 1, 0.1, 2, 10, 2 ** 53, 1e21, Number.MIN_VALUE, Number.MAX_VALUE, 1 + 2 ** -52]
@@ -25,7 +27,8 @@ for (const seed of listSeeds(isFull ? 100 : 3)) {
   // fails-with: nul-ends-a-value
   withStore(`seed ${seed}: pages, bounds, order and counts are those of a sorted array`, function*() {
     const random = makePrng(seed)
-    const drawText = (most: number) => Array.from({ length: random.int(0, most) }, () => random.pick(characters)).join("")
+    const drawText = (most: number) =>
+      Array.from({ length: random.int(0, most) }, () => random.pick(characters)).join("")
     const drawValue = (): IndexValue =>
       random.pick([drawText(2), drawText(1), random.pick(numbers) * random.pick([1, -1]), random.chance(0.5)])
     const all = yield* Collection.make("r/", Schema.Unknown, { indexes: { both: { on: ["a", "b.c"] } } })
@@ -74,7 +77,12 @@ const makeIssues = Collection.make("issues/", Issue, {
   indexes: { bySlug: { on: ["slug"], unique: true }, byOwner: { on: ["owner.id", "at"] }, byVotes: { on: ["votes"] } }
 })
 
-const issue = (slug: string, ms = 0): typeof Issue.Type => ({ slug, owner: { id: "ann" }, at: DateTime.makeUnsafe(ms), tags: [] })
+const issue = (slug: string, ms = 0): typeof Issue.Type => ({
+  slug,
+  owner: { id: "ann" },
+  at: DateTime.makeUnsafe(ms),
+  tags: []
+})
 
 withStore("fields and values are typed by what is stored, and a date stands for its JSON", function*() {
   const issues = yield* makeIssues
@@ -199,7 +207,9 @@ withStore("a collection with indexes refuses a lease, and a raw record on one is
 })
 
 withStore("a unique field that reads back as another string is refused, unless it encodes to the same", function*() {
-  const lower = Schema.String.pipe(Schema.decode({ decode: SchemaGetter.toLowerCase(), encode: SchemaGetter.passthrough() }))
+  const lower = Schema.String.pipe(
+    Schema.decode({ decode: SchemaGetter.toLowerCase(), encode: SchemaGetter.passthrough() })
+  )
   const users = yield* Collection.make("users/", Schema.Struct({ mail: lower, pin: Schema.StringFromBase64 }), {
     indexes: { byMail: { on: ["mail"], unique: true }, byPin: { on: ["pin"], unique: true } }
   })
@@ -208,29 +218,37 @@ withStore("a unique field that reads back as another string is refused, unless i
 })
 
 // fails-with: lookup-reads-later-records
-withStore("a lookup reads its records at the revision of its entries, and starts over after a compaction", function*(kv) {
-  let between: Effect.Effect<unknown, unknown> = Effect.void
-  const getMany: typeof kv.getMany = (keys, options) =>
-    Effect.andThen(Effect.orDie(Effect.suspend(() => between)), kv.getMany(keys, options))
-  const issues = yield* Effect.provideService(makeIssues, DistKv, { ...kv, getMany })
-  const { revision: atRevision } = yield* issues.set("a", issue("old"))
-  const rename = (slug: string) => Effect.tap(issues.set("a", issue(slug)), () => Effect.sync(() => between = Effect.void))
-  const findSlugs = Effect.map(issues.index.bySlug.list(), ({ entries }) => entries.map(({ value }) => value.slug))
-  between = rename("new")
-  assert.deepStrictEqual(yield* findSlugs, ["old"])
-  assert.isTrue(Option.isSome(yield* issues.index.bySlug.get(["old"], { atRevision })))
-  assert.match(yield* failure(issues.index.bySlug.list({ atRevision: 1 })), /was not ready at revision 1/)
-  between = Effect.flatMap(rename("newest"), ({ revision }) => kv.compact(revision))
-  assert.deepStrictEqual(yield* findSlugs, ["newest"])
-  assert.match(yield* failure(issues.index.bySlug.list({ atRevision })), /^Compacted/)
-})
+withStore(
+  "a lookup reads its records at the revision of its entries, and starts over after a compaction",
+  function*(kv) {
+    let between: Effect.Effect<unknown, unknown> = Effect.void
+    const getMany: typeof kv.getMany = (keys, options) =>
+      Effect.andThen(Effect.orDie(Effect.suspend(() => between)), kv.getMany(keys, options))
+    const issues = yield* Effect.provideService(makeIssues, DistKv, { ...kv, getMany })
+    const { revision: atRevision } = yield* issues.set("a", issue("old"))
+    const rename = (slug: string) =>
+      Effect.tap(issues.set("a", issue(slug)), () => Effect.sync(() => between = Effect.void))
+    const findSlugs = Effect.map(issues.index.bySlug.list(), ({ entries }) => entries.map(({ value }) => value.slug))
+    between = rename("new")
+    assert.deepStrictEqual(yield* findSlugs, ["old"])
+    assert.isTrue(Option.isSome(yield* issues.index.bySlug.get(["old"], { atRevision })))
+    assert.match(yield* failure(issues.index.bySlug.list({ atRevision: 1 })), /was not ready at revision 1/)
+    between = Effect.flatMap(rename("newest"), ({ revision }) => kv.compact(revision))
+    assert.deepStrictEqual(yield* findSlugs, ["newest"])
+    assert.match(yield* failure(issues.index.bySlug.list({ atRevision })), /^Compacted/)
+  }
+)
 
 withStore("a page has 1,000 small records, and ends early with large ones, also in a transaction", function*(kv) {
   const all = yield* Collection.make("r/", Schema.Unknown, { indexes: { by: { on: ["big"] } } })
   for (let n = 0; n < 30; n++) yield* all.set(`b${n}`, { big: true, pad: "x".repeat(1_000_000) })
   yield* kv.setMany(Array.from({ length: 1000 }, (_, n) => [`r/s${n}`, '{"big":false}']))
-  assert.deepInclude(yield* Effect.map(all.index.by.list(), (page) => ({ ...page, n: page.entries.length })), { n: 1000, more: true })
-  const within = (after?: string) => Transaction.run((tx) => tx.collection(all).index.by.list({ prefix: [true], after }))
+  assert.deepInclude(yield* Effect.map(all.index.by.list(), (page) => ({ ...page, n: page.entries.length })), {
+    n: 1000,
+    more: true
+  })
+  const within = (after?: string) =>
+    Transaction.run((tx) => tx.collection(all).index.by.list({ prefix: [true], after }))
   for (const list of [(after?: string) => all.index.by.list({ prefix: [true], after }), within]) {
     const seen: Array<string> = []
     for (let page = yield* list(); seen.push(...keysOf(page)) > 0 && page.more; page = yield* list(page.next)) {
@@ -254,7 +272,9 @@ withStore("a transaction runs again after a phantom or a changed record, and loo
     yield* tx.set("summary", "")
   }))
   assert.deepStrictEqual(seen, ["a", "a,b", "at,b"])
-  const late = Transaction.run((tx) => Effect.andThen(tx.delete("issues/a"), tx.collection(issues).index.bySlug.get(["a"])))
+  const late = Transaction.run((tx) =>
+    Effect.andThen(tx.delete("issues/a"), tx.collection(issues).index.bySlug.get(["a"]))
+  )
   assert.include(yield* failure(late), "look up first")
 })
 

@@ -64,7 +64,10 @@ describe("a unique index", () => {
     const machine = withUnique()
     const { revision } = machine.apply(put("u/a", { mail: "a", name: "Ann" }))
     const entries = listKeys(machine, ".distkv/")
-    assert.deepStrictEqual(entries.map((key) => machine.inner.eventAt(revision, key as Key)), entries.map(() => undefined))
+    assert.deepStrictEqual(
+      entries.map((key) => machine.inner.eventAt(revision, key as Key)),
+      entries.map(() => undefined)
+    )
   })
 
   it("counts a record whose time is over until it is deleted", () => {
@@ -85,8 +88,10 @@ describe("a unique index", () => {
   })
 
   it("takes the older duplicates, leaves out overlong records, and lets writes change their other fields", () => {
-    const [machine, long] = [startMachine(), "x".repeat(1000)]
-    machine.apply(putMany([["u/a", { mail: "a" }], ["u/b", { mail: "a" }], ["u/c", { mail: "a" }], ["u/d", { mail: long }]]))
+    const [machine, long] = [startMachine(), "x".repeat(1024)]
+    machine.apply(
+      putMany([["u/a", { mail: "a" }], ["u/b", { mail: "a" }], ["u/c", { mail: "a" }], ["u/d", { mail: long }]])
+    )
     machine.apply(declare("u/", ["mail"], true, 2))
     finishIndexes(machine)
     assert.include(machine.inner.tables.indexes.all[0], { state: "ready", filled: 4, duplicates: 2, overlong: 1 })
@@ -113,7 +118,10 @@ describe("the limits of a command", () => {
     const machine = withRecords(20, 1_000_000)
     assert.strictEqual(flawOf(machine, { _tag: "DeleteRange", range: users }), "tooLarge")
     assert.strictEqual(flawOf(machine, putMany(listKeys(machine, "u/").map((key) => [key, {}]))), "tooLarge")
-    assert.include(machine.apply({ _tag: "DeleteRange", range: users, limit: 20 }), { _tag: "DeletedFirst", deleted: 16 })
+    assert.include(machine.apply({ _tag: "DeleteRange", range: users, limit: 20 }), {
+      _tag: "DeletedFirst",
+      deleted: 16
+    })
     assert.isEmpty(auditMachine(machine.inner).problems)
   })
 
@@ -140,10 +148,13 @@ describe("definitions", () => {
       const outcome = machine.apply(declare(prefix, [field]))
       return outcome._tag === "TooManyEntries" ? outcome.limit : 0
     }
-    assert.deepStrictEqual(["u/a/b", "u/a", "u/x", "u/", "u", "u", "u/a/", "u/a/b/c", "u/y"].map((one) => limitOf(one)), [
-      ...[0, 0, 0, 0, 0, 0],
-      ...[4, 4, 0]
-    ])
+    assert.deepStrictEqual(
+      ["u/a/b", "u/a", "u/x", "u/", "u", "u", "u/a/", "u/a/b/c", "u/y"].map((one) => limitOf(one)),
+      [
+        ...[0, 0, 0, 0, 0, 0],
+        ...[4, 4, 0]
+      ]
+    )
     assert.strictEqual(limitOf("u", "b"), 4)
     assert.deepStrictEqual(Array.from({ length: 59 }, (_, n) => limitOf(`v${n}/`)).slice(-2), [0, 64])
   })
@@ -153,10 +164,19 @@ describe("definitions", () => {
     const machine = withUnique()
     machine.apply(declare("u/", ["mail"], false, 1))
     const snapshot = machine.snapshot()
-    const into = { clusterId: "e".repeat(32) as ClusterId, membership, nowMs: Date.UTC(2027, 0), chance: 0, keepsLeases }
+    const into = {
+      clusterId: "e".repeat(32) as ClusterId,
+      membership,
+      nowMs: Date.UTC(2027, 0),
+      chance: 0,
+      keepsLeases
+    }
     const renewal = new SnapshotRenewal(into)
     const rows: Array<Uint8Array> = []
-    const reader = new SnapshotReader({ header: () => {}, row: (row) => void (row._tag === "Session" && rows.push(row.row)) })
+    const reader = new SnapshotReader({
+      header: () => {},
+      row: (row) => void (row._tag === "Session" && rows.push(row.row))
+    })
     const bytes = Effect.runSync(snapshot.read(0, snapshot.id.bytes))
     for (const piece of [...renewal.push(bytes), ...renewal.end().rest]) reader.push(piece)
     const tables = new RowTables()
@@ -188,7 +208,10 @@ describe("the keys below .distkv/index/", () => {
     machine.apply(configure(5))
     machine.apply(declare("u/", ["mail"], true))
     assert.strictEqual(flawOf(machine, put("u/a", { mail: "a" })), "Put")
-    assert.strictEqual(Buffer.from(machine.inner.get(copy as Key)!.value).toString(), `{"id":${id + 1},"state":"ready"}`)
+    assert.strictEqual(
+      Buffer.from(machine.inner.get(copy as Key)!.value).toString(),
+      `{"id":${id + 1},"state":"ready"}`
+    )
   })
 
   // fails-with: range-delete-takes-entries
@@ -206,7 +229,9 @@ describe("the keys below .distkv/index/", () => {
     machine.apply(putMany([[".a", 1], [".z", 1]]))
     machine.checkpoint()
     const { work } = machine.inner
-    assert.include(machine.apply({ _tag: "DeleteRange", range: { _tag: "Prefix", prefix: "." as Key } }), { deleted: 2 })
+    assert.include(machine.apply({ _tag: "DeleteRange", range: { _tag: "Prefix", prefix: "." as Key } }), {
+      deleted: 2
+    })
     assert.isBelow(machine.inner.work - work, 10_000)
     assert.lengthOf(listKeys(machine, "."), 4004)
   })

@@ -34,7 +34,10 @@ const drawCommand = (random: Prng, { inner }: Machine, step: number): Command =>
     { ...put(key, ""), value: new Uint8Array(), keepValue: true, leaseId: random.pick([lease, null]) },
     putMany(keys.filter(() => random.chance(0.3)).map((one) => [one, drawRecord(random)])),
     txn(...drawOps(random)),
-    { ...txn({ ...setOp(key, record) }, { ...setOp("l", 1), leaseId: lease } as TxnOperation), grant: { lease, ttl: 9, owner: null } },
+    {
+      ...txn({ ...setOp(key, record) }, { ...setOp("l", 1), leaseId: lease } as TxnOperation),
+      grant: { lease, ttl: 9, owner: null }
+    },
     { _tag: "NestedTxn", forks: [], steps: drawOps(random).map((operation) => ({ side: 0, operation })) },
     { _tag: "Delete", key, ifRevision: null },
     random.pick<Command>([
@@ -42,7 +45,11 @@ const drawCommand = (random: Prng, { inner }: Machine, step: number): Command =>
       { _tag: "DeleteRange", range, limit: most },
       txn({ _tag: "DeleteRange", range, limit: random.pick([null, most]) }, { _tag: "DeleteRange", range, limit: 1 })
     ]),
-    random.pick<Command>([{ _tag: "GrantLease", lease, ttl: 9, owner: null }, { _tag: "EndLease", lease, expired: true }]),
+    random.pick<Command>([{ _tag: "GrantLease", lease, ttl: 9, owner: null }, {
+      _tag: "EndLease",
+      lease,
+      expired: true
+    }]),
     advanceClock(100 * step, 100),
     declare(prefix, on, unique, most),
     random.chance(0.3) ? { _tag: "DropIndex", id: index.id, prefix: index.prefix } : declare(prefix, on, unique, most),
@@ -76,7 +83,8 @@ it.each(listSeeds(isFull ? 300 : 8))("I300, I301: seed %i leaves exactly the ent
     assert.deepStrictEqual(applyInParts(prepared, command, random.pick([1, 5000]), between).outcome, outcome)
     assert.strictEqual(prepared.inner.digest.current, direct.inner.digest.current)
     model.execute(command)
-    const expected = Array.from(model.entries, ([key, { modRevision, value }]) => `${key}=${value}@${modRevision}`).sort()
+    const expected = Array.from(model.entries, ([key, { modRevision, value }]) => `${key}=${value}@${modRevision}`)
+      .sort()
     for (const machine of [direct, prepared]) assert.deepStrictEqual(show(machine), expected, command._tag)
     assert.deepStrictEqual(
       [direct.inner.counters.keys, direct.inner.leases.find(lease) !== undefined],

@@ -12,7 +12,12 @@ it("I300 to I303 hold under all faults", () => {
     for (const name of Object.keys(happenings)) happened.add(name)
   }
   const refusals = ["duplicate", "overlong", "closed"].map((flaw) => `index refuses: ${flaw}`)
-  assert.includeMembers([...happened], [...refusals, "step of an index", "lookup with records", "lookup in a transaction"])
+  assert.includeMembers([...happened], [
+    ...refusals,
+    "step of an index",
+    "lookup with records",
+    "lookup in a transaction"
+  ])
 }, 3_600_000)
 
 it("I300 and I303 hold through starts from a bucket, and in restores", () => {

@@ -1,6 +1,6 @@
 /** Typed values below a prefix. All keys in arguments and results are relative to it. */
-import type { CollectionIndexes } from "./Indexes.ts"
 import type { DistKvError } from "./DistKvError.ts"
+import type { CollectionIndexes } from "./Indexes.ts"
 import type * as Keys from "./Keys.ts"
 import type { LiveMap, LiveOptions, LiveValue } from "./Live.ts"
 import type { DeleteOp, GetOp, Guard, ListOp, OpOptions, SetOp } from "./Txn.ts"

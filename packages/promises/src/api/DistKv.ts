@@ -1,11 +1,11 @@
 /** The store with Promises. No file of this folder may use a type of Effect in what it exports. */
 /// <reference lib="esnext.disposable" preserve="true" />
-import type { IndexDefinitions, IndexTypes } from "./Indexes.ts"
 import type { JoinOptions, Member, Members, NodeMetrics, Status } from "./Cluster.ts"
 import type { Collection, CollectionOptions } from "./Collection.ts"
 import type { IncrementOptions, IncrementResult } from "./Counters.ts"
 import type { CronOptions, CronRun, CronSchedule } from "./Cron.ts"
 import type { Dashboard, DashboardOptions, MetricsOptions } from "./Dashboard.ts"
+import type { IndexDefinitions, IndexTypes } from "./Indexes.ts"
 import type * as Keys from "./Keys.ts"
 import type { GrantOptions, HeldLease, Leases } from "./Leases.ts"
 import type { LiveMap, LiveOptions, LiveValue } from "./Live.ts"

@@ -1,6 +1,6 @@
 /** Transactions as functions. */
-import type { TransactionIndexes } from "./Indexes.ts"
 import type { Collection, CollectionEntry, CollectionListOptions, CollectionPage } from "./Collection.ts"
+import type { TransactionIndexes } from "./Indexes.ts"
 import type * as Keys from "./Keys.ts"
 import type { DeleteOp, Guard, SetOp } from "./Txn.ts"
 

@@ -1,5 +1,4 @@
 /** The twin of `Collection`, with a Standard Schema as its codec. */
-import type { CollectionIndex, UniqueIndex } from "../api/Indexes.ts"
 import {
   type AnyIndex,
   capture,
@@ -18,6 +17,7 @@ import {
 import { Effect, identity, Option, Record } from "effect"
 import type * as Plain from "../api/Collection.ts"
 import type { DistKv } from "../api/DistKv.ts"
+import type { CollectionIndex, UniqueIndex } from "../api/Indexes.ts"
 import type { StandardSchema } from "../api/StandardSchema.ts"
 import type { SetOp } from "../api/Txn.ts"
 import { type Failure, invalid, orThrow, toError } from "../running/Failures.ts"
@@ -85,15 +85,20 @@ const toIndex = <A>(
   }
 })
 
-export const makeCollectionCall =
-  (kv: Service, runner: Runner, clockChecks: ClockChecks = new ClockChecks()): DistKv["collection"] =>
+export const makeCollectionCall = (
+  kv: Service,
+  runner: Runner,
+  clockChecks: ClockChecks = new ClockChecks()
+): DistKv["collection"] =>
   (<In, A>(
     prefix: string,
     schema?: StandardSchema<In, A>,
     given?: Plain.CollectionOptions & { readonly indexes?: unknown }
   ): Plain.Collection<A, In> => {
     const { indexes, ...settings } = capture(given) ?? {}
-    const values = orThrow(makeCollection(kv, prefix, makeCodec(schema, clockChecks, settings), { ...settings, indexes }))
+    const values = orThrow(
+      makeCollection(kv, prefix, makeCodec(schema, clockChecks, settings), { ...settings, indexes })
+    )
     const { absent, key, op, present } = values
     return withSlipChecks<Plain.Collection<A, In>>(kv, runner, describeCollection(prefix), {
       ...toKeyspaceField(findKeyspace(values)),

@@ -1,5 +1,4 @@
 /** The twin of `Transaction.run`. */
-import type { IndexListOptions } from "../api/Indexes.ts"
 import {
   admitOuterWrites,
   type Attempt,
@@ -17,6 +16,7 @@ import { Effect, Exit, Fiber, identity } from "effect"
 import type { Collection } from "../api/Collection.ts"
 import type { DistKv } from "../api/DistKv.ts"
 import { DistKvError } from "../api/DistKvError.ts"
+import type { IndexListOptions } from "../api/Indexes.ts"
 import type { Transaction, TransactionCollection } from "../api/Transaction.ts"
 import { toEntryOrNull, withEntries } from "../running/Entries.ts"
 import { type Failure, invalid, orThrow, unwrap } from "../running/Failures.ts"

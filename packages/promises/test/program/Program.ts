@@ -1,5 +1,4 @@
 /** Plays the steps in the order of a seed. For a new subject, write a file of steps, and add it to `repeated`. */
-import { indexSteps } from "./IndexSteps.ts"
 import { makePrng } from "@distkv/simulator"
 import { hash } from "node:crypto"
 import { assert } from "vitest"
@@ -10,15 +9,15 @@ import { collectionSteps } from "./CollectionSteps.ts"
 import { counterSteps } from "./CounterSteps.ts"
 import { cronSteps } from "./CronSteps.ts"
 import { Draw } from "./Draw.ts"
+import { indexSteps } from "./IndexSteps.ts"
 import { keySteps } from "./KeySteps.ts"
 import { queueSteps } from "./QueueSteps.ts"
 import { recipeSteps } from "./RecipeSteps.ts"
 import { sizeSteps } from "./SizeSteps.ts"
 import { transactionSteps } from "./TransactionSteps.ts"
 
-const repeated = [keySteps, recipeSteps, collectionSteps, indexSteps, counterSteps, queueSteps, transactionSteps].flatMap((steps) =>
-  Object.entries(steps)
-)
+const repeated = [keySteps, recipeSteps, collectionSteps, indexSteps, counterSteps, queueSteps, transactionSteps]
+  .flatMap((steps) => Object.entries(steps))
 const once = [sizeSteps, clusterSteps, cronSteps].flatMap((steps) => Object.entries(steps))
 
 /** What a step has seen, as lines of JSON. */

@@ -1,5 +1,4 @@
 /** The whole command line, and the code that runs it. */
-import { indexesCommand } from "./commands/IndexesCommand.ts"
 import { isStorageFailed, version } from "@distkv/core"
 import * as NodeServices from "@effect/platform-node/NodeServices"
 import { Cause, Effect, Exit, Layer } from "effect"
@@ -8,6 +7,7 @@ import { benchCommand } from "./commands/BenchCommand.ts"
 import { memberCommand, statusCommand, transferCommand, upgradeCommand } from "./commands/ClusterCommands.ts"
 import { importCommand } from "./commands/ImportCommand.ts"
 import { incrementCommand } from "./commands/IncrementCommand.ts"
+import { indexesCommand } from "./commands/IndexesCommand.ts"
 import { initCommand, keysCommand, secretCommand } from "./commands/KeyCommands.ts"
 import { leaseCommand } from "./commands/LeaseCommands.ts"
 import { electCommand, lockCommand } from "./commands/LockCommands.ts"

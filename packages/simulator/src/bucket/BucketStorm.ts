@@ -3,13 +3,13 @@
  * must serve again (I100): by itself if all stops were orderly or it has `takeoverAfter`, and otherwise after an
  * operator has declared it dead. The replicas are ephemeral, except in runs of the kind `volumes`.
  */
-import { IndexClients } from "./IndexClients.ts"
 import { numberOf } from "@distkv/backup/internal/testing"
 import { type ReplicaWorld, T } from "../replicas/ReplicaWorld.ts"
 import { ClosedLinks } from "../world/ClosedLinks.ts"
 import { makePrng, type Prng } from "../world/Prng.ts"
 import { BucketWorld } from "./BucketWorld.ts"
 import { EpochClients } from "./EpochClients.ts"
+import { IndexClients } from "./IndexClients.ts"
 import { calmBucket, roughBucket } from "./SimBucket.ts"
 
 export interface BucketStormReport {
@@ -162,7 +162,13 @@ const stepsOf: Record<StormKind, Record<string, (world: BucketWorld, random: Prn
   }
 }
 
-const makeWorld = (seed: number, kind: StormKind, random: Prng, events: number | undefined, hasIndexes: boolean): BucketWorld =>
+const makeWorld = (
+  seed: number,
+  kind: StormKind,
+  random: Prng,
+  events: number | undefined,
+  hasIndexes: boolean
+): BucketWorld =>
   new BucketWorld({
     seed,
     events,

@@ -2,9 +2,9 @@
  * The simplest form of the store, which executes one command at a time. All answers of the cluster are compared with
  * it. It is written independently of the production rule, so that the two do not share mistakes.
  */
+import { type Command, type CommandOf, hasFeature, levelOf, writesNote } from "@distkv/core/internal/simulator"
 import { root } from "../indexes/IndexModel.ts"
 import { type KeyWrites, SequentialIndexes, type StoreState } from "../indexes/SequentialIndexes.ts"
-import { type Command, type CommandOf, hasFeature, levelOf, writesNote } from "@distkv/core/internal/simulator"
 import { textOf } from "../invariants/state/AppliedHistory.ts"
 import { choosePath, executeTxn } from "./SequentialTxn.ts"
 import { byBytes, isDeletable, type StoredEntry } from "./StoredEntries.ts"

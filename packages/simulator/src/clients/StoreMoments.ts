@@ -55,7 +55,12 @@ export class StoreMoments {
     for (let next = positions.length - 1; next < commands.length; next++) {
       const made = commands[next]!
       if (store.execute(made.command)) {
-        moments[store.revision] = { entries: new Map(store.entries), made, changed: store.changed, leased: store.leased }
+        moments[store.revision] = {
+          entries: new Map(store.entries),
+          made,
+          changed: store.changed,
+          leased: store.leased
+        }
         for (const key of store.entries.keys()) {
           if (!keys.has(key)) this.keyList.push(key)
           keys.add(key)

@@ -24,4 +24,5 @@ export const isIn = (range: KeyRange, key: string): boolean => {
 }
 
 /** A range delete leaves out the keys of indexes. */
-export const isDeletable = (range: KeyRange, key: string): boolean => isIn(range, key) && !key.startsWith(".distkv/index/")
+export const isDeletable = (range: KeyRange, key: string): boolean =>
+  isIn(range, key) && !key.startsWith(".distkv/index/")

@@ -11,7 +11,15 @@ import { type Moment, StoreMoments } from "../clients/StoreMoments.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimCluster } from "../world/SimCluster.ts"
 import type { SimNode } from "../world/SimNode.ts"
-import { compareValueLists, compareValues, readValues, type Spec, type Value, writeCopyKey, writeEntry } from "./IndexModel.ts"
+import {
+  compareValueLists,
+  compareValues,
+  readValues,
+  type Spec,
+  type Value,
+  writeCopyKey,
+  writeEntry
+} from "./IndexModel.ts"
 import { drawName, drawRecord, drawValue, specs, writeAtRandom } from "./IndexWrites.ts"
 
 interface Query {
@@ -83,7 +91,9 @@ export class IndexLoad {
         )
       )))
     repeat([() => Effect.map(writeAtRandom(random, spanMs), (revision) => this.answered(revision))])
-    repeat([this.list, this.list, this.get, this.transact, this.write].map((call) => () => call(random, random.pick(specs))))
+    repeat(
+      [this.list, this.list, this.get, this.transact, this.write].map((call) => () => call(random, random.pick(specs)))
+    )
   }
 
   private answered(revision: number): void {
@@ -99,7 +109,9 @@ export class IndexLoad {
   private readonly write = (random: Prng, spec: Spec) =>
     Effect.flatMap(open(spec), (records) => {
       const [name, record] = [drawName(random), JSON.parse(JSON.stringify(drawRecord(random)))]
-      return random.chance(0.5) ? records.set(name, record, { timeout }) : records.update(name, () => record, { timeout })
+      return random.chance(0.5)
+        ? records.set(name, record, { timeout })
+        : records.update(name, () => record, { timeout })
     }).pipe(Effect.map(({ revision }) => this.answered(revision)))
 
   private readonly list = Effect.fnUntraced({ self: this }, function*(this: IndexLoad, random: Prng, spec: Spec) {
@@ -137,7 +149,9 @@ export class IndexLoad {
       return specs.every((spec) => (readCopy(model.present.entries, spec)?.state ?? "ready") === "ready")
     }, 60 * this.spanMs)
     const commits = new Map<number | string, number>()
-    model.moments.forEach(({ changed }, revision) => commits.has(changed[0] ?? "") || commits.set(changed[0] ?? "", revision))
+    model.moments.forEach(({ changed }, revision) =>
+      commits.has(changed[0] ?? "") || commits.set(changed[0] ?? "", revision)
+    )
     for (const lookup of this.lookups) {
       this.check(lookup, model.moments[typeof lookup.at === "number" ? lookup.at : commits.get(lookup.at)! - 1]!)
     }

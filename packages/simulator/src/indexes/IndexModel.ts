@@ -56,7 +56,11 @@ const writeValue = (value: Value): string => {
   if (typeof value === "boolean") return value ? "b1" : "b0"
   if (typeof value === "string") {
     const write = (code: number): string =>
-      code < 2 ? `\x01${code}` : code >= 0xd7ff && code < 0xe000 ? `\ud7ff${code.toString(16)}` : String.fromCodePoint(code)
+      code < 2
+        ? `\x01${code}`
+        : code >= 0xd7ff && code < 0xe000
+        ? `\ud7ff${code.toString(16)}`
+        : String.fromCodePoint(code)
     return `s${toCodePoints(value).map(write).join("")}`
   }
   const bytes = Buffer.alloc(8)

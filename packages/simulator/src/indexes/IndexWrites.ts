@@ -61,7 +61,8 @@ const swap: Call = (kv, random) => {
   const [a, b] = [drawKey(random), drawKey(random)]
   return Effect.flatMap(
     kv.getMany([a, b], { timeout }),
-    ({ entries }) => kv.txn({ then: [Op.set(a, entries[1]?.value ?? ""), Op.set(b, entries[0]?.value ?? "")] }, { timeout })
+    ({ entries }) =>
+      kv.txn({ then: [Op.set(a, entries[1]?.value ?? ""), Op.set(b, entries[0]?.value ?? "")] }, { timeout })
   )
 }
 

@@ -26,7 +26,9 @@ const findEntry = (index: Index, { entries, leased }: StoreState, key: string): 
 const listKeys = ({ entries }: StoreState, prefix: string): ReadonlyArray<string> =>
   [...entries.keys()].filter((key) => key.startsWith(prefix)).sort(byBytes)
 
-const writeCopy = (index: Index): KeyWrites => [[writeCopyKey(index), JSON.stringify({ id: index.id, state: index.state })]]
+const writeCopy = (
+  index: Index
+): KeyWrites => [[writeCopyKey(index), JSON.stringify({ id: index.id, state: index.state })]]
 
 export class SequentialIndexes {
   private all: ReadonlyArray<Index> = []

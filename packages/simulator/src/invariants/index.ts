@@ -1,5 +1,4 @@
 /** All invariants that are checked at every step of a simulated cluster. */
-import { exactIndexes } from "./state/ExactIndexes.ts"
 import { commitOnDurableQuorum } from "./consensus/CommitOnDurableQuorum.ts"
 import { committedImmutable } from "./consensus/CommittedImmutable.ts"
 import { durableBeforeSend } from "./consensus/DurableBeforeSend.ts"
@@ -29,6 +28,7 @@ import { stability } from "./progress/Stability.ts"
 import { abandonedLeases } from "./state/AbandonedLeases.ts"
 import { boundedCheckpoints } from "./state/BoundedCheckpoints.ts"
 import { discardedState } from "./state/DiscardedState.ts"
+import { exactIndexes } from "./state/ExactIndexes.ts"
 import { exactlyOnce } from "./state/ExactlyOnce.ts"
 import { indexedExpiry } from "./state/IndexedExpiry.ts"
 import { keptPast } from "./state/KeptPast.ts"

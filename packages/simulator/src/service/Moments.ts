@@ -28,7 +28,16 @@ export const linkMs = 1
 
 /** A node sends these by itself, for example a request for a session before its first write. */
 const ownKinds: ReadonlySet<number> = new Set(
-  (["NoOp", "OpenSession", "OpenOwnedSession", "GrantLease", "EndLease", "AdvanceClock", "MarkLeases", "AdvanceIndex"] as const).map((
+  ([
+    "NoOp",
+    "OpenSession",
+    "OpenOwnedSession",
+    "GrantLease",
+    "EndLease",
+    "AdvanceClock",
+    "MarkLeases",
+    "AdvanceIndex"
+  ] as const).map((
     name
   ) => commandKind[name])
 )

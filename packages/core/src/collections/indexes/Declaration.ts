@@ -11,7 +11,6 @@
  *
  * Invariant: calls that have waited continue in the order in which they came, before any later one.
  */
-import { isTransient } from "../../recipes/Retry.ts"
 import { Clock, Effect, Exit, Result } from "effect"
 import type { DistKv } from "../../DistKv.ts"
 import { DeadlineExceeded, InvalidRequest, type ReadError, type ServiceError } from "../../DistKvError.ts"
@@ -25,6 +24,7 @@ import {
 import { findIndexStatuses, type IndexRequest } from "../../domain/indexes/IndexRequest.ts"
 import { toCopyKey } from "../../domain/indexes/Layout.ts"
 import { monotonicMs } from "../../domain/Milliseconds.ts"
+import { isTransient } from "../../recipes/Retry.ts"
 import { now, pauseAfter, sleepUntil } from "../../recipes/Store.ts"
 import { invalid } from "../../requests/Checks.ts"
 import { outsideOfRun } from "../../requests/slips/FiberCalls.ts"
@@ -101,7 +101,9 @@ export class Declaration {
         resume?.(exit)
       }
       const timer = Effect.map(sleepUntil(() => deadline), () => waiter(Exit.fail(this.explainWait())))
-      const wait = Effect.callback<ReadyIndex, ReadError>((next) => result === null ? void (resume = next) : next(result))
+      const wait = Effect.callback<ReadyIndex, ReadError>((next) =>
+        result === null ? void (resume = next) : next(result)
+      )
       return Effect.acquireUseRelease(
         Effect.flatMap(Effect.sync(() => this.waiters.add(waiter)), () => Effect.forkDetach(timer)),
         () => Effect.andThen(this.start(kv), wait),

@@ -78,7 +78,10 @@ export const readPage = Effect.fnUntraced(function*(
 })
 
 /** The only record in the page of a `get`, or null. */
-export const takeOnly = (spec: IndexSpec, { entries, more }: RecordPage): Effect.Effect<Entry | null, InvalidRequest> => {
+export const takeOnly = (
+  spec: IndexSpec,
+  { entries, more }: RecordPage
+): Effect.Effect<Entry | null, InvalidRequest> => {
   if (entries.length <= 1 && !more) return Effect.succeed(entries[0] ?? null)
   const names = entries.map(({ key }) => JSON.stringify(key)).join(", ") + (more ? " and more" : "")
   const message = `records from before ${describeIndex(spec)} share this value: ${names}. Change or delete all ` +

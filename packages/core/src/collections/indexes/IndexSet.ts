@@ -121,8 +121,13 @@ export class IndexSet {
       const total = checkTimeout(writeOptions.call, { timeout: options?.timeout })
       if (total instanceof InvalidRequest) return Effect.fail(total)
       waiting.set(key, (waiting.get(key) ?? 0) + 1)
-      const leave = Effect.sync(() => waiting.get(key) === 1 ? waiting.delete(key) : waiting.set(key, waiting.get(key)! - 1))
-      return Effect.flatMap(Effect.ensuring(this.awaitWritable(total), leave), (timeout) => write({ ...options, timeout }))
+      const leave = Effect.sync(() =>
+        waiting.get(key) === 1 ? waiting.delete(key) : waiting.set(key, waiting.get(key)! - 1)
+      )
+      return Effect.flatMap(
+        Effect.ensuring(this.awaitWritable(total), leave),
+        (timeout) => write({ ...options, timeout })
+      )
     })
   }
 }

@@ -118,4 +118,5 @@ export const withIndexSlipChecks = <A>(
   kv: object,
   prefix: string,
   indexes: Readonly<Record<string, AnyIndex<A>>>
-): Readonly<Record<string, AnyIndex<A>>> => Record.map(indexes, (index) => withSlipChecks(kv, index, describeIndexCalls(prefix)))
+): Readonly<Record<string, AnyIndex<A>>> =>
+  Record.map(indexes, (index) => withSlipChecks(kv, index, describeIndexCalls(prefix)))

@@ -3,7 +3,6 @@
  * it could neither commit inherited entries (§5.4.2) nor serve reads (thesis §6.4). It steps down if it sees a higher
  * term, or does not hear from a quorum for an election timeout (check-quorum).
  */
-import { IndexBuilder } from "../indexes/IndexBuilder.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { ClusterReport } from "../../domain/MemberReport.ts"
 import { findMember, type Membership } from "../../domain/Membership.ts"
@@ -11,6 +10,7 @@ import type { Envelope } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { CatchingUp } from "../catchup/CatchingUp.ts"
 import { DiskPacing } from "../disks/DiskPacing.ts"
+import { IndexBuilder } from "../indexes/IndexBuilder.ts"
 import { LeaseKeeper } from "../leases/LeaseKeeper.ts"
 import type { StoreClock } from "../leases/StoreClock.ts"
 import { LeaderLog } from "../log/LeaderLog.ts"

@@ -4,13 +4,13 @@
  * A role's timer and its fibers for peers live in the role's scope and end with it. Unread messages go to the next
  * role.
  */
-import { warnOfFlawedIndexes } from "../indexes/FillingWarnings.ts"
 import { Effect, FiberMap, Queue, type Scope } from "effect"
 import type { StorageFailed } from "../../DistKvError.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { LogStore } from "../../ports/LogStore.ts"
 import { warnOfSlowdowns } from "../catchup/SlowdownWarning.ts"
+import { warnOfFlawedIndexes } from "../indexes/FillingWarnings.ts"
 import { Candidate } from "./Candidate.ts"
 import type { Leader, ReadForPeer } from "./Leader.ts"
 import type { NodeMessage } from "./NodeMessage.ts"

@@ -5,9 +5,9 @@
  *
  * Invariant: below the bound, a write of any size is taken. So the first one in line fits once a checkpoint has begun.
  */
-import { guessChanges } from "../../store/Commands.ts"
 import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { LogIndex } from "../../domain/Position.ts"
+import { guessChanges } from "../../store/Commands.ts"
 import { deletionBytes, estimateRecordMemory, indexEntryBytes } from "../../store/keys/CheckpointMemory.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { ColdBatches } from "./ColdBatches.ts"

@@ -1,10 +1,10 @@
 /** The keys that rights reach. A range must lie within one prefix: nothing is ever filtered. */
-import { findIndexRequest, type IndexRequest } from "../../domain/indexes/IndexRequest.ts"
-import { findIndexed, indexInterval, indexRoot } from "../../domain/indexes/Layout.ts"
 import { InvalidRequest } from "../../DistKvError.ts"
 import { findClaim, type JobClaim } from "../../domain/calls/JobClaim.ts"
 import { findUnchangedRange } from "../../domain/calls/UnchangedRange.ts"
 import { compareKeys } from "../../domain/Entry.ts"
+import { findIndexRequest, type IndexRequest } from "../../domain/indexes/IndexRequest.ts"
+import { findIndexed, indexInterval, indexRoot } from "../../domain/indexes/Layout.ts"
 import { intersect, keysWith } from "../../domain/KeyInterval.ts"
 import { type AccessRole, hasRole, type Rights } from "../../domain/Rights.ts"
 import { ticketsPrefix } from "../../recipes/Tickets.ts"
@@ -68,7 +68,8 @@ export const denyKey = (rights: Rights, key: string): Denial => {
     : outside(rights, `the key ${JSON.stringify(key)}`)
 }
 
-export const denyWrite = (rights: Rights, key: string): Denial => denyRole(rights, "write") ?? denyIndexWrite(rights, { key }) ?? denyKey(rights, key)
+export const denyWrite = (rights: Rights, key: string): Denial =>
+  denyRole(rights, "write") ?? denyIndexWrite(rights, { key }) ?? denyKey(rights, key)
 
 /** If keys are named in several ways at once, each of them must be inside. */
 const isInside = (allowed: string, { all, from, key, prefix, to }: Selection): boolean => {

@@ -3,13 +3,13 @@
  *
  * Payload: term u64, milliseconds u64, the most keys to delete u16.
  */
-import { type EntryPlan, planDeletes } from "../indexes/EntryPlan.ts"
-import { addEntryEvents, findPlan, withPlan } from "../indexes/Planning.ts"
 import { putU16, putU64 } from "../../domain/Bytes.ts"
 import { type CommandOf, maxDeleteRange } from "../../domain/Command.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import type { Term } from "../../domain/Position.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
+import { type EntryPlan, planDeletes } from "../indexes/EntryPlan.ts"
+import { addEntryEvents, findPlan, withPlan } from "../indexes/Planning.ts"
 import { type Definition, internal } from "./Definition.ts"
 import { KeyPrefetch } from "./KeyPrefetch.ts"
 import { deleteKeys } from "./KeyValue.ts"

@@ -2,7 +2,6 @@
  * The definition of one kind of command. Each kind has a file in this folder, and a line in
  * the table of `store/Commands.ts`.
  */
-import type { IndexSource } from "../indexes/EntryPlan.ts"
 import type { Command } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
 import type { Feature } from "../../domain/Features.ts"
@@ -10,6 +9,7 @@ import type { Membership } from "../../domain/Membership.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
 import type { KeyExpiry } from "../expiry/KeyExpiry.ts"
+import type { IndexSource } from "../indexes/EntryPlan.ts"
 import type { Leases } from "../tables/Leases.ts"
 import type { RowTables } from "../tables/RowTables.ts"
 import type { TokenChanges } from "../tables/TokenChanges.ts"

@@ -6,9 +6,6 @@
  * Payload: form u8 (0 prefix, 1 between, 2 all), flags u8 (1 from, 2 to, 4 limited), [limit u16],
  * [lengths of the texts u16], texts.
  */
-import { findOpenParts, isClosed } from "../indexes/ClosedKeys.ts"
-import { type IndexSource, planDeletes } from "../indexes/EntryPlan.ts"
-import { addEntryEvents, type BeginPlan, findPlan, toKeys, withPlan } from "../indexes/Planning.ts"
 import { getU16, putText, putU16 } from "../../domain/Bytes.ts"
 import { type CommandOf, type KeyRange, maxDeleteRange } from "../../domain/Command.ts"
 import type { Entry } from "../../domain/Entry.ts"
@@ -16,6 +13,9 @@ import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import type { Scan } from "../../ports/StateStore.ts"
+import { findOpenParts, isClosed } from "../indexes/ClosedKeys.ts"
+import { type IndexSource, planDeletes } from "../indexes/EntryPlan.ts"
+import { addEntryEvents, type BeginPlan, findPlan, toKeys, withPlan } from "../indexes/Planning.ts"
 import { type Definition, ordinary } from "./Definition.ts"
 import { deleteEvent, type KeyValueView, nextRevision, nothing } from "./KeyValue.ts"
 import { RangeSearch, takeFirst } from "./RangeSearch.ts"

@@ -7,8 +7,6 @@
  * as in `jobs/ClaimPart.ts`, if it is wide the high bytes of the three numbers, then all guards and operations as in
  * `TxnParts.ts`. The sizes of its reads of the past may follow (`PastReadSizes.ts`).
  */
-import type { EntryPlan } from "../indexes/EntryPlan.ts"
-import { addEntryEvents, findPlan } from "../indexes/Planning.ts"
 import type { JobClaim } from "../../domain/calls/JobClaim.ts"
 import { countGuardedEntries, unchangedRangeLevel, unchangedRangeRefusal } from "../../domain/calls/UnchangedRange.ts"
 import { wideTxnLevel, wideTxnRefusal } from "../../domain/calls/WideTxn.ts"
@@ -25,6 +23,8 @@ import {
 } from "../../domain/Txn.ts"
 import { ByteReader } from "../../formats/ByteReader.ts"
 import { kindOf, newRecord } from "../../formats/RecordHeader.ts"
+import type { EntryPlan } from "../indexes/EntryPlan.ts"
+import { addEntryEvents, findPlan } from "../indexes/Planning.ts"
 import { type Definition, ordinary } from "./Definition.ts"
 import { grantBytes, putGrant, readGrant, tryGrant } from "./GrantLease.ts"
 import { partOfClaim, readClaim } from "./jobs/ClaimPart.ts"
@@ -203,7 +203,10 @@ export const makeChanges = (
       : putEvent(counters, revision, position, entry.key, entry.value, attachment, before)
   )
   const outcome = { _tag: "TxnDone", revision, succeeded, deleted, responses } as const
-  return { outcome: taken === undefined ? outcome : Object.assign(outcome, { taken }), events: addEntryEvents(counters, events, plan) }
+  return {
+    outcome: taken === undefined ? outcome : Object.assign(outcome, { taken }),
+    events: addEntryEvents(counters, events, plan)
+  }
 }
 
 export const readAll = <A>(reader: ByteReader, count: number, read: (reader: ByteReader) => A): ReadonlyArray<A> => {

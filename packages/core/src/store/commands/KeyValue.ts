@@ -11,7 +11,6 @@
  * - a command that is refused changes nothing;
  * - `compactRevision` never falls and never passes the revision.
  */
-import type { Planned } from "../indexes/EntryPlan.ts"
 import { utf8Length } from "../../domain/Bytes.ts"
 import type { Outcome } from "../../domain/Command.ts"
 import type { Entry, EntryMetadata, Key } from "../../domain/Entry.ts"
@@ -19,6 +18,7 @@ import { withTtl } from "../../domain/Lease.ts"
 import type { Revision } from "../../domain/Position.ts"
 import type { HistoryEvent, PreviousEntry, Scan, StateMeta, StoredMetadata } from "../../ports/StateStore.ts"
 import type { KeyTime } from "../expiry/KeyExpiry.ts"
+import type { Planned } from "../indexes/EntryPlan.ts"
 import type { Attachment } from "../tables/Attachment.ts"
 import type { FinishedTxn } from "./TxnRun.ts"
 

@@ -23,7 +23,13 @@ class PreparedTxn implements Prepared {
   constructor(source: PreparedSource, begin: (mode: TxnMode) => Running) {
     const { compactRevision: readableFrom, revision } = source.counters
     this.source = source
-    this.run = begin({ at: revision, revision, readableFrom, tables: source, areIndexesClosed: isClosed(source.membership) })
+    this.run = begin({
+      at: revision,
+      revision,
+      readableFrom,
+      tables: source,
+      areIndexesClosed: isClosed(source.membership)
+    })
   }
 
   get isDone(): boolean {

@@ -5,8 +5,6 @@
  * 4 leased, 8 a time to live, 16 keeps its lease, 32 keeps its value), u8 0, key length u16, value length u32,
  * [revision u64], [lease u64], [time to live u64], key, value.
  */
-import { planWrites } from "../indexes/EntryPlan.ts"
-import { addEntryEvents, findPlan } from "../indexes/Planning.ts"
 import { putBytes, putText, putU16, putU32, putU64 } from "../../domain/Bytes.ts"
 import type { CommandOf } from "../../domain/Command.ts"
 import { type LeaseId, maxLeaseKeys, maxTtlMs } from "../../domain/Lease.ts"
@@ -14,6 +12,8 @@ import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import type { Revision } from "../../domain/Position.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import type { StoredMetadata } from "../../ports/StateStore.ts"
+import { planWrites } from "../indexes/EntryPlan.ts"
+import { addEntryEvents, findPlan } from "../indexes/Planning.ts"
 import { type Attachment, attachmentOf, detached } from "../tables/Attachment.ts"
 import { type ClusterState, type Definition, ordinary } from "./Definition.ts"
 import {

@@ -4,14 +4,14 @@
  * Payload: number of guards u16 (0), of puts u16, of operations of the else branch u16 (0); then for each put: key
  * length u16, kind of operation u16 (0), value length u32, key, value. Versions up to 0.7.0 refuse more than 128 puts.
  */
-import { type IndexSource, planWrites } from "../indexes/EntryPlan.ts"
-import { addEntryEvents, type BeginPlan, findPlan, toKeys, withPlan } from "../indexes/Planning.ts"
 import { getU16, putBytes, putText, putU16, putU32 } from "../../domain/Bytes.ts"
 import { wideTxnLevel, wideTxnRefusal } from "../../domain/calls/WideTxn.ts"
 import { type CommandOf, maxTxnOperations, maxWideTxnOperations } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
+import { type IndexSource, planWrites } from "../indexes/EntryPlan.ts"
+import { addEntryEvents, type BeginPlan, findPlan, toKeys, withPlan } from "../indexes/Planning.ts"
 import { detached } from "../tables/Attachment.ts"
 import { type Definition, ordinary } from "./Definition.ts"
 import { KeyPrefetch } from "./KeyPrefetch.ts"
@@ -20,7 +20,10 @@ import { keyBytes, readKey } from "./Texts.ts"
 
 const beginPlan = (source: IndexSource, { puts }: CommandOf<"Txn">): ReturnType<BeginPlan> =>
   puts.some(({ key }) => source.tables.indexes.concerns(key))
-    ? planWrites(source, puts.map((put) => ({ entry: { ...put, leaseId: null }, before: source.metadata(put.key) ?? null })))
+    ? planWrites(
+      source,
+      puts.map((put) => ({ entry: { ...put, leaseId: null }, before: source.metadata(put.key) ?? null }))
+    )
     : null
 
 export const txn: Definition<CommandOf<"Txn">> = {
@@ -70,7 +73,11 @@ export const txn: Definition<CommandOf<"Txn">> = {
   guessChanges: (record) => getU16(record, recordHeaderBytes + 2),
 
   prepare: (command, source) =>
-    withPlan(source, new KeyPrefetch(source, [].values(), () => toKeys(command.puts)), () => beginPlan(source, command)),
+    withPlan(
+      source,
+      new KeyPrefetch(source, [].values(), () => toKeys(command.puts)),
+      () => beginPlan(source, command)
+    ),
 
   apply: (view, counters, command, cluster) => {
     const { puts } = command

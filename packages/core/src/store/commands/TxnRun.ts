@@ -8,7 +8,6 @@
  * Invariant: a txn that is applied depends on the log alone. Its reads, counts and deletes are within `maxTxnEntries`
  * and `maxTxnBytes`, or it is refused. Before the feature `measuredTxns`, this excludes its reads of earlier revisions.
  */
-import { findOpenParts, isClosed } from "../indexes/ClosedKeys.ts"
 import { utf8Length } from "../../domain/Bytes.ts"
 import type { JobClaim } from "../../domain/calls/JobClaim.ts"
 import { type CommandOf, maxWideTxnOperations, type Outcome } from "../../domain/Command.ts"
@@ -29,6 +28,7 @@ import {
   type TxnSize
 } from "../../domain/Txn.ts"
 import type { Scan, StoredMetadata } from "../../ports/StateStore.ts"
+import { findOpenParts, isClosed } from "../indexes/ClosedKeys.ts"
 import { narrowed, pageBytes } from "../keys/PageBounds.ts"
 import { candidatesOf } from "../keys/PastReads.ts"
 import type { RangeSource } from "../keys/RangeAt.ts"
@@ -332,6 +332,12 @@ export const runOnView = (
     entryAt: (key) => view.get(key) ?? null,
     candidates: (scan) => candidatesOf(view.scan(scan))
   }
-  const mode = { at: revision, revision, readableFrom: compactRevision, tables, areIndexesClosed: isClosed(tables.membership) }
+  const mode = {
+    at: revision,
+    revision,
+    readableFrom: compactRevision,
+    tables,
+    areIndexesClosed: isClosed(tables.membership)
+  }
   return begin(source, mode).goOn(Number.POSITIVE_INFINITY)!
 }

@@ -167,7 +167,11 @@ export function* planWrites(
 }
 
 /** The plan for a range delete or an expiry. If it `mayStop`, it takes the first keys that fit, and at least one. */
-export function* planDeletes(source: IndexSource, keys: ReadonlyArray<Key>, mayStop: boolean): Generator<void, Planned> {
+export function* planDeletes(
+  source: IndexSource,
+  keys: ReadonlyArray<Key>,
+  mayStop: boolean
+): Generator<void, Planned> {
   const planner = new Planner(source)
   for (const [taken, key] of keys.entries()) {
     const indexes = source.tables.indexes.findCovering(key)
@@ -187,6 +191,8 @@ export function* planDeletes(source: IndexSource, keys: ReadonlyArray<Key>, mayS
 export function* planFilling(source: IndexSource, index: Index, keys: ReadonlyArray<Key>): Generator<void, EntryPlan> {
   const planner = new Planner(source)
   let taken = 0
-  for (; taken < keys.length && planner.bytes < stepBytes; yield) planner.change([index], null, planner.read(keys[taken++]!))
+  for (; taken < keys.length && planner.bytes < stepBytes; yield) {
+    planner.change([index], null, planner.read(keys[taken++]!))
+  }
   return yield* planner.finish(taken)
 }

@@ -10,11 +10,11 @@
  * A program that does not know a table rejects its rows as damaged. So a new table needs a level
  * (`domain/Features.ts`), and must have no rows until the membership has that level.
  */
-import { Indexes } from "./Indexes.ts"
 import { sessionKeyBytes, type SessionRow } from "../../domain/SessionRow.ts"
 import type { StateStore } from "../../ports/StateStore.ts"
 import { KeyExpiry } from "../expiry/KeyExpiry.ts"
 import { Fingerprint } from "./Fingerprint.ts"
+import { Indexes } from "./Indexes.ts"
 import { LeaseMarks } from "./LeaseMarks.ts"
 import { Leases } from "./Leases.ts"
 import { SessionOwners } from "./SessionOwners.ts"

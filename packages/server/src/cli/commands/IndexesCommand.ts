@@ -53,17 +53,19 @@ const toLines = (indexes: ReadonlyArray<IndexStatus & Counts>, isCounted: boolea
   ])
 
 /** The leader deletes the entries, and continues if this command ends first. */
-const drop = Effect.fnUntraced(function*(store: Store, all: ReadonlyArray<IndexStatus>, given: string, timeout: Timeout) {
-  const index = all.find(({ id }) => String(id) === given)
-  if (index === undefined) return yield* failed(`there is no index ${given}; \`distkv indexes\` lists their ids`)
-  const { id, prefix } = index
-  let left = yield* request(store, { action: "drop", prefix, id }, timeout)
-  while (left.some((one) => one.id === id)) {
-    yield* Effect.sleep(100)
-    left = yield* retryStep(request(store, { action: "inspect", prefix }, timeout), { timeout })
+const drop = Effect.fnUntraced(
+  function*(store: Store, all: ReadonlyArray<IndexStatus>, given: string, timeout: Timeout) {
+    const index = all.find(({ id }) => String(id) === given)
+    if (index === undefined) return yield* failed(`there is no index ${given}; \`distkv indexes\` lists their ids`)
+    const { id, prefix } = index
+    let left = yield* request(store, { action: "drop", prefix, id }, timeout)
+    while (left.some((one) => one.id === id)) {
+      yield* Effect.sleep(100)
+      left = yield* retryStep(request(store, { action: "inspect", prefix }, timeout), { timeout })
+    }
+    yield* (yield* Json) ? printJson({ dropped: given }) : printLine(`dropped ${describeIndex(index)}`)
   }
-  yield* (yield* Json) ? printJson({ dropped: given }) : printLine(`dropped ${describeIndex(index)}`)
-})
+)
 
 export const indexesCommand = Command.make("indexes", {
   endpoints,
@@ -84,10 +86,12 @@ export const indexesCommand = Command.make("indexes", {
     const all = yield* request(store, { action: "inspect", prefix: flags.prefix }, flags.timeout)
     if (Option.isSome(flags.drop)) return yield* drop(store, all, flags.drop.value, flags.timeout)
     const indexes: ReadonlyArray<IndexStatus & Counts> = flags.count
-      ? yield* Effect.forEach(all, (one) => Effect.map(count(store, one, flags.timeout), (counts) => ({ ...one, ...counts })))
+      ? yield* Effect.forEach(all, (one) =>
+        Effect.map(count(store, one, flags.timeout), (counts) => ({ ...one, ...counts })))
       : all
     if (yield* Json) {
-      return yield* Effect.forEach(indexes, (one) => printJson({ ...one, id: String(one.id) }), { discard: true })
+      return yield* Effect.forEach(indexes, (one) =>
+        printJson({ ...one, id: String(one.id) }), { discard: true })
     }
     yield* indexes.length === 0 ? noteLine("there are no indexes") : printLine(toLines(indexes, flags.count).join("\n"))
   })).pipe(Command.withDescription("List the indexes of collections with their states, or drop one"))

@@ -2,7 +2,7 @@
  * I300: after every command, a ready index has exactly the entries of its records.
  * I301: no write adds a duplicate to a ready unique index.
  *
- * The first node that applies a command is checked, and each node after a start or a snapshot. The digests of I47 cover
+ * The first node that applies a command is checked, and each node after a start or a snapshot. The digests of I25 cover
  * the others.
  */
 import type { NodeId } from "@distkv/core"

@@ -4,13 +4,13 @@
  * Payload: numbers of forks u16 and of steps u16; for each fork its side u16 and its number of guards u16; for each
  * step its side u16; then all guards and operations as in `TxnParts.ts`.
  */
-import { findPlan } from "../../indexes/Planning.ts"
 import { getU16, putU16 } from "../../../domain/Bytes.ts"
 import { canBeNested, isEncodable, maxNestedParts, maxSide } from "../../../domain/calls/NestedTxn.ts"
 import type { CommandOf } from "../../../domain/Command.ts"
 import { recordHeaderBytes } from "../../../domain/LogEntry.ts"
 import type { ByteReader } from "../../../formats/ByteReader.ts"
 import { newRecord } from "../../../formats/RecordHeader.ts"
+import { findPlan } from "../../indexes/Planning.ts"
 import { type Definition, ordinary } from "../Definition.ts"
 import { changes, fits, makeChanges, readAll } from "../GuardedTxn.ts"
 import { nothing } from "../KeyValue.ts"

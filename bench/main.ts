@@ -13,6 +13,7 @@ import { failover } from "./sections/failover.ts"
 import { footprint } from "./sections/footprint.ts"
 import { growth } from "./sections/growth.ts"
 import { history } from "./sections/history.ts"
+import { indexes } from "./sections/indexes.ts"
 import { jobs } from "./sections/jobs.ts"
 import { meter } from "./sections/meter.ts"
 import { ordinary } from "./sections/ordinary.ts"
@@ -33,6 +34,7 @@ const everything: ReadonlyArray<Section> = [
   etcdProtocol,
   ttl,
   history,
+  indexes,
   workflows,
   ordinary,
   jobs,

@@ -74,6 +74,24 @@ process.on("exit", () => console.log(performance.now() - began < 4900 ? "ok" : "
 process.exit(0)
 `
 
+/** Replicas on different runtimes must make the same entries, whether a write or the filling makes them. */
+const indexing = String.raw`import { open } from "distkv/promises"
+import { Buffer } from "node:buffer"
+import { readFileSync } from "node:fs"
+const kv = await open({ dataDir: process.argv.at(-1), logLevel: "error" })
+for (const [n, { entry, hex, name, on, value }] of JSON.parse(readFileSync("goldenKeys.json", "utf8")).entries()) {
+  const [prefix, bytes] = [n + 100 + "/", hex === undefined ? Buffer.from(value) : Buffer.from(hex, "hex")]
+  await kv.set(prefix + "a", bytes)
+  await kv.collection(prefix, undefined, { indexes: { only: { on } } }).index.only.ready()
+  await kv.set(prefix + "b", bytes)
+  const { entries } = await kv.list({ prefix: ".distkv/index/4:" + prefix })
+  const found = entries.flatMap(({ key }) => /^[^:]*:\d+\/\/\d+\/(.*)/s.exec(key)?.[1] ?? [])
+  if (found.join() !== (entry === null ? "" : entry + "a," + entry + "b")) console.log(name, JSON.stringify(found))
+}
+await kv.close()
+console.log("ok")
+`
+
 /**
  * A user's project, in which `command` has installed these packages. The run ends if that fails.
  * @param {string} name
@@ -87,6 +105,8 @@ const install = (name, command, packages) => {
   writeFileSync(join(project, "tour.ts"), tour)
   writeFileSync(join(project, "required.cjs"), required)
   writeFileSync(join(project, "exiting.mjs"), exiting)
+  writeFileSync(join(project, "indexing.mjs"), indexing)
+  cpSync(join(root, "packages/core/test/indexes/goldenKeys.json"), join(project, "goldenKeys.json"))
   cpSync(join(root, "examples/express"), join(project, "express"), { recursive: true })
   if (!check(`${name}: installs`, project, [...command, ...packages])) process.exit(1)
   return project
@@ -113,6 +133,7 @@ for (const [name, command] of Object.entries(runtimes)) {
   check(`${name}: a cluster of one, and a client`, project, [...runTour, `${name}-data`], "ok\n")
   check(`${name}: the same in a thread`, project, [...runTour, `${name}-thread`, "thread"], "ok\n")
   check(`${name}: an exit beside a busy thread`, project, [...command, "exiting.mjs", `${name}-exit`], "ok\n")
+  check(`${name}: the keys of indexes`, project, [...command, "indexing.mjs", `${name}-indexes`], "ok\n")
   check(`${name}: require`, project, [...command, "required.cjs"], "ok\n")
   check(`${name}: the Express example`, project, [process.execPath, "express/demo.ts", ...command], output)
 }

@@ -27,6 +27,8 @@ export interface NodesOptions {
   readonly isOnLoopback?: boolean | undefined
   /** The first node gets a file system of its own. */
   readonly hasSmallDisk?: boolean | undefined
+  /** Further flags of all nodes. */
+  readonly flags?: ReadonlyArray<string> | undefined
 }
 
 interface ClusterJson {
@@ -38,8 +40,10 @@ interface ClusterJson {
 export class Nodes {
   readonly all: ReadonlyArray<ClusterNode>
   private readonly hosts: Hosts
+  private readonly flags: ReadonlyArray<string>
 
-  constructor(directory: string, hosts: Hosts, { hasSmallDisk, isOnLoopback, program }: NodesOptions) {
+  constructor(directory: string, hosts: Hosts, { flags = [], hasSmallDisk, isOnLoopback, program }: NodesOptions) {
+    this.flags = flags
     this.hosts = hosts
     this.all = [0, 1, 2].map((i) => {
       const id = `n${i + 1}`
@@ -70,7 +74,7 @@ export class Nodes {
     const { child, listening } = spawnNode({
       program: host === undefined ? program : this.hosts.at(host, "/", program),
       dataDir,
-      flags: [...flags, ...host === undefined ? [] : ["--insecure-http"], ...moreFlags],
+      flags: [...flags, ...host === undefined ? [] : ["--insecure-http"], ...this.flags, ...moreFlags],
       ipc: false
     })
     node.child = child

@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { patienceMs } from "../replicas/Fleet.ts"
 import { atLeast, atMost } from "../run/Report.ts"
 import type { FaultName } from "./Faults.ts"
+import { playIndexes } from "./Indexes.ts"
 import type { NodesOptions } from "./Nodes.ts"
 import { routes, type Trial, type TrialSetup } from "./Trial.ts"
 
@@ -113,6 +114,14 @@ const oldClient = (release: string): Scenario => ({
   }
 })
 
+const indexes: Scenario = {
+  description: "100 callers sign up with one address, and four other kinds of writers keep the index",
+  release: "0.8.0",
+  isOnLoopback: true,
+  flags: ["--etcd"],
+  run: playIndexes
+}
+
 export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["crashes", eachNode("each node in turn is killed, then stopped", ["killed", "stopped"])],
   [
@@ -126,6 +135,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["slow", slow],
   ["disk", disk],
   ["thread", thread],
+  ["indexes", indexes],
   ["nodes-0.2.0", oldNodes("0.2.0")],
   ["client-0.2.0", oldClient("0.2.0")],
   ["nodes-0.1.0", oldNodes("0.1.0")],

@@ -29,7 +29,10 @@ export const client = async (args: ReadonlyArray<string>): Promise<void> => {
   if (values === undefined) return
   checkNames("route", values.route, routes)
   checkNames("fault", values.fault, Object.keys(faults))
-  if (trySystem("nginx", "-v") === undefined) throw new UsageError("client needs nginx: apt-get install nginx")
+  const needsNginx = values.only?.every((name) => scenarios.get(name)?.isOnLoopback === true) !== true
+  if (needsNginx && trySystem("nginx", "-v") === undefined) {
+    throw new UsageError("client needs nginx: apt-get install nginx")
+  }
   await runSeries("client", scenarios, values, async (chosen, directory) => {
     const tarball = values.tarball === undefined ? packCheckout(join(directory, "packed")) : resolve(values.tarball)
     const current = installTarball(join(directory, "current"), tarball)

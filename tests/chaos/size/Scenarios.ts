@@ -2,6 +2,7 @@
 import { playCold, playCompared } from "./ColdDisks.ts"
 import type { Deployment } from "./Deployment.ts"
 import { playExport } from "./Export.ts"
+import { playIndexed } from "./Indexed.ts"
 import { playExpiring, playLife, playOrdered } from "./Life.ts"
 import type { Records } from "./programs/Records.ts"
 import type { Way } from "./programs/Stores.ts"
@@ -33,5 +34,6 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["cold", define("gets, a scan and a deletion among a million records on cold, throttled disks", { run: playCold })],
   ["compared", define("two packages read 200,000 records there", { count: 200_000, nodes: 1, run: playCompared })],
   ["ten-million", define("ten million ordered records on one node", { count: 10_000_000, nodes: 1, run: playOrdered })],
+  ["indexed", define("an index over them fills through a killed leader", { nodes: 3, run: playIndexed })],
   ["export", define("a million records go into another cluster, whose leader is killed", { nodes: 3, run: playExport })]
 ])

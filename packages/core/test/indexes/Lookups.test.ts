@@ -172,7 +172,7 @@ withStore("a duplicate is refused by each way to write, and names no other recor
   ]
   for (const write of writes) {
     const error = yield* Effect.flip(write)
-    assert.deepInclude(error, { _tag: "InvalidRequest", applied: "no", duplicate: ["slug"] })
+    assert.deepInclude<object>(error, { _tag: "InvalidRequest", applied: "no", duplicate: ["slug"] })
     assert.match(error.message, /^another record .* "issues\/" on \["slug"\].*`distkv indexes --drop \d+`$/)
     assert.notInclude(error.message, "secret")
   }

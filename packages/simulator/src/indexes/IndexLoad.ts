@@ -109,10 +109,11 @@ export class IndexLoad {
   private readonly write = (random: Prng, spec: Spec) =>
     Effect.flatMap(open(spec), (records) => {
       const [name, record] = [drawName(random), JSON.parse(JSON.stringify(drawRecord(random)))]
-      return random.chance(0.5)
+      const write: Effect.Effect<{ readonly revision: number }, unknown> = random.chance(0.5)
         ? records.set(name, record, { timeout })
         : records.update(name, () => record, { timeout })
-    }).pipe(Effect.map(({ revision }) => this.answered(revision)))
+      return Effect.map(write, ({ revision }) => this.answered(revision))
+    })
 
   private readonly list = Effect.fnUntraced({ self: this }, function*(this: IndexLoad, random: Prng, spec: Spec) {
     const [query, consistency] = [drawQuery(spec, random), random.pick(["linearizable", "lease", "stale"] as const)]

@@ -69,7 +69,7 @@ const swap: Call = (kv, random) => {
 const declare: Call = (kv, random) => request(kv, { action: "declare", ...random.pick(specs) })
 
 const drop: Call = (kv, random) =>
-  Effect.flatMap(request(kv, { action: "inspect", prefix: "" }), (result) => {
+  Effect.flatMap(request(kv, { action: "inspect", prefix: "" }), (result): ReturnType<Call> => {
     const all = findIndexStatuses(result)!
     const { id, prefix } = all.length === 0 ? { id: 1, prefix: recordsPrefix } : random.pick(all)
     // Only a cluster that has an index is sure to have closed their keys.

@@ -61,7 +61,7 @@ export class SequentialIndexes {
       const index: Index = { ...command.spec, id: revision + 1, state: "filling", next: "" }
       if (!this.admits(index)) return []
       this.all = [...this.all, index]
-      const entries = this.fill(index, state, command.most)
+      const entries = this.fillStep(index, state, command.most)
       return [...writeCopy(index), ...entries]
     }
     const index = this.all.find(({ id }) => id === command.id)
@@ -72,7 +72,7 @@ export class SequentialIndexes {
     }
     if (index === undefined || index.state !== (command.drops ? "dropping" : "filling")) return []
     if (command.drops) return this.clear(index, state, command.most)
-    const entries = this.fill(index, state, command.most)
+    const entries = this.fillStep(index, state, command.most)
     return index.state === "filling" ? entries : [...writeCopy(index), ...entries]
   }
 
@@ -82,7 +82,7 @@ export class SequentialIndexes {
       covering.every((one) => covering.filter(({ prefix }) => one.prefix.startsWith(prefix)).length <= 4)
   }
 
-  private fill(index: Index, state: StoreState, most: number): KeyWrites {
+  private fillStep(index: Index, state: StoreState, most: number): KeyWrites {
     const left = listKeys(state, index.prefix).filter((key) => byBytes(key, index.next) >= 0)
     const writes: Array<KeyWrites[number]> = []
     for (let [taken, bytes] = [0, 0]; left.length > 0 && taken < most && bytes < 2 ** 20; taken++) {

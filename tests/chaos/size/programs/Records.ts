@@ -9,6 +9,8 @@ export interface Records {
   readonly bytes: number
   /** Keys rise with their numbers. Otherwise they are scattered, as random ids are. */
   readonly isOrdered?: boolean
+  /** Values are JSON with a unique address. Their size must be even, and at least 100 bytes. */
+  readonly isJson?: boolean
   /** Each round of overwrites has changed the records whose numbers are multiples of its stride. */
   readonly strides?: ReadonlyArray<number>
   /** The ids that begin with this are deleted: all for "", and a tenth for "0". */
@@ -42,9 +44,21 @@ const idOf = ({ count, isOrdered }: Records, n: number): string =>
 export const keyOf = (records: Records, n: number): string =>
   `${records.prefix}${idOf(records, n)}-0000-4000-8000-${String(n).padStart(12, "0")}`
 
+const roundOf = ({ strides = [] }: Records, n: number): number =>
+  1 + strides.findLastIndex((stride) => n % stride === 0)
+
+/** Addresses have another order than keys, and change with each overwrite. */
+export const emailOf = (records: Records, n: number): string =>
+  `${hash(~n - roundOf(records, n)).toString(36)}.${n}@example.com`
+
 export const valueOf = (records: Records, n: number, into: Buffer = Buffer.allocUnsafe(records.bytes)): Buffer => {
-  const round = 1 + (records.strides ?? []).findLastIndex((stride) => n % stride === 0)
+  const round = roundOf(records, n)
   const from = hash(n + round) % MiB
+  if (records.isJson === true) {
+    const head = `{"email":"${emailOf(records, n)}","text":"`
+    into.write(`${head}${noise.toString("hex", from, from + records.bytes / 2).slice(head.length + 2)}"}`, "latin1")
+    return into
+  }
   noise.copy(into, 0, from, from + records.bytes)
   into.writeUInt32BE(n, 0)
   into.writeUInt32BE(round, 4)

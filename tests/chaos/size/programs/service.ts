@@ -3,6 +3,7 @@ import { writeFile } from "node:fs/promises"
 import { setTimeout as sleep } from "node:timers/promises"
 import { inspect } from "node:util"
 import { type Observations, startBystander } from "./Bystander.ts"
+import { awaitIndex, checkIndex, declareIndex } from "./Indexed.ts"
 import { checkRecord, checkScan, keyOf, nowMs, type Records, scatter, valueOf } from "./Records.ts"
 import { openStore, type Store, type Way } from "./Stores.ts"
 
@@ -74,6 +75,9 @@ const commands = {
   delete: async (prefix: string): Promise<void> => {
     while ((await insist(() => store.deleteRange({ prefix, limit: 2000, ...patient }))).more === true);
   },
+  declareIndex,
+  awaitIndex,
+  checkIndex,
   readTerm: async (): Promise<number> => (await store.status()).term,
   takeRefusals: (): number => {
     const taken = refusals

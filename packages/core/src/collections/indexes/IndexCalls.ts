@@ -8,12 +8,15 @@ import type { DecodeFailed } from "../DecodeFailed.ts"
 
 type Scalar = string | number | boolean
 
-/** JSON stores such a value as a string, as it does a `Date`. */
-type Dated = { readonly toJSON: () => string }
+/** JSON stores such a value as a string, as it does a `Date`. The type of Effect's `DateTime.Utc` lacks its `toJSON`. */
+type Dated = { readonly toJSON: () => string } | { readonly _tag: "Utc"; readonly epochMilliseconds: number }
+
+/** An Effect Schema stores these as strings of its own form. */
+type Spelled = bigint | { readonly _tag: "Zoned"; readonly epochMilliseconds: number }
 
 /** A value without a type may have any field. A type is followed five levels deep, and below that any path is valid. */
 type FieldPath<Stored, Above extends ReadonlyArray<unknown> = []> = unknown extends Stored ? string
-  : Stored extends Scalar | Dated | ReadonlyArray<unknown> | null | undefined ? never
+  : Stored extends Scalar | Dated | Spelled | ReadonlyArray<unknown> | null | undefined ? never
   : Above["length"] extends 5 ? string
   : {
     readonly [Name in keyof Stored & string]:
@@ -23,6 +26,7 @@ type FieldPath<Stored, Above extends ReadonlyArray<unknown> = []> = unknown exte
 
 type LookupValue<Field> = unknown extends Field ? Scalar | Date
   : Field extends Dated ? Field | Date | string
+  : Field extends Spelled ? string
   : Field extends Scalar ? Field | (string extends Field ? Date : never)
   : never
 

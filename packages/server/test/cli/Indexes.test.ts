@@ -1,0 +1,57 @@
+/** `distkv indexes`, and the other commands on a collection with an index, against a node in memory. */
+import { Collection, DistKv } from "@distkv/core"
+import { assert, it } from "@effect/vitest"
+import { Effect, Schema } from "effect"
+import { onNode } from "../http/Harness.ts"
+import { deleteKeys, exportKeys, importAsJson, importFile, readStore, run, toLine } from "./import/Importing.ts"
+
+const makeUsers = Effect.gen(function*() {
+  const users = yield* Collection.make("users/", Schema.Unknown, {
+    indexes: { byMail: { on: ["mail"], unique: true } }
+  })
+  yield* users.index.byMail.ready()
+  return users
+})
+
+const showIndexes = (...args: ReadonlyArray<string>) =>
+  Effect.map(run("indexes", ...args), ({ stdout }) => stdout.trimEnd().split("\n").map((line) => line.split(/ {2,}/)))
+
+it.live("indexes lists and counts, and --drop removes all keys of one", () =>
+  onNode(Effect.fnUntraced(function*() {
+    const kv = yield* DistKv
+    assert.deepInclude(yield* run("indexes"), { status: 0, stdout: "" })
+    yield* kv.setMany([["users/a", '{"mail":"a"}'], ["users/b", '{"mail":"a"}'], ["users/c", "{}"]])
+    const users = yield* makeUsers
+    const others = yield* Collection.make("o\n", Schema.Unknown, { indexes: { both: { on: ["a.b", "c"] } } })
+    yield* others.index.both.ready()
+    const [id, other] = (yield* showIndexes("--json")).map(([line]) => JSON.parse(line!).id as string)
+    assert.deepStrictEqual(yield* showIndexes("--count"), [
+      ["ID", "PREFIX", "FIELDS", "UNIQUE", "RECORDS", "ENTRIES", "STATE"],
+      [id, "users/", "mail", "yes", "3", "2", "ready (found 1 duplicates)"],
+      [other, "o\\n", "a.b,c", "no", "0", "0", "ready"]
+    ])
+    assert.lengthOf(yield* showIndexes("us"), 2)
+    const unknown = yield* run("indexes", "--drop", "byMail")
+    assert.deepStrictEqual([unknown.status, /there is no index byMail/.test(unknown.stderr)], [1, true])
+    assert.match((yield* run("indexes", "--drop", id!)).stdout, /^dropped the unique index of "users\/"/)
+    assert.isEmpty(Object.keys(yield* readStore).filter((key) => key.includes(":users/")))
+    assert.include((yield* Effect.flip(users.index.byMail.list())).message, "has been dropped")
+  })))
+
+// fails-with: import-copies-entries
+it.live("an export has the entries, which import skips, and set and import get the refusal of a duplicate", () =>
+  onNode(Effect.fnUntraced(function*() {
+    const users = yield* makeUsers
+    for (const name of ["a", "b"]) yield* run("set", `users/${name}`, `{"mail":"${name}"}`)
+    const [before, file] = [yield* readStore, yield* exportKeys()]
+    assert.include(yield* deleteKeys, { deleted: 2 })
+    assert.isEmpty((yield* users.index.byMail.list()).entries)
+    yield* importAsJson(file)
+    assert.deepStrictEqual([yield* readStore, Object.keys(before).length], [before, 5])
+    for (const write of [run("set", "users/c", '{"mail":"a"}'), importFile(toLine("users/c", '{"mail":"a"}'))]) {
+      const { status, stderr } = yield* write
+      assert.deepStrictEqual([status > 0, /another record .* on \["mail"\]/.test(stderr)], [true, true], stderr)
+    }
+    assert.match((yield* run("set", ".distkv/index/x", "1")).stderr, /only the store/)
+    assert.deepStrictEqual(yield* readStore, before)
+  })))

@@ -183,7 +183,9 @@ const targets: ReadonlyArray<Target> = [
   ...[1, 128].map((keys) =>
     atMost("history", `state file, MiB; keys per revision: ${keys}`, same(320), findStateFileSize(keys))
   ),
-  ...Object.entries(indexRows).map(([row, { label, most }]) => atMost("indexes", label, same(most), findIndexRatio(row))),
+  ...Object.entries(indexRows).map(([row, { label, most }]) =>
+    atMost("indexes", label, same(most), findIndexRatio(row))
+  ),
   ...([["32 executing", 2], ["1 executing", 1.2], ["32 queueing", 1.5]] as const).map(([label, least]) =>
     atLeast("workflows", `${label} / PostgreSQL`, same(least), findRatioWithInterval(label, "embedded", "PostgreSQL"))
   ),

@@ -162,7 +162,14 @@ const services = Array.from(Map.groupBy(serviceScenarios.keys(), nameService), (
   minutes: 5 * scenarios.length
 }))
 
-const simulations = Object.entries({ indexes: 200, failovers: 200, replicas: 100, deployments: 100, bucket: 300, clients: 100 })
+const simulations = Object.entries({
+  indexes: 200,
+  failovers: 200,
+  replicas: 100,
+  deployments: 100,
+  bucket: 300,
+  clients: 100
+})
   .map(([kind, seeds]) => makeVariant(`sim-${kind}`, `sim --${kind} --seeds ${seeds} --from $SEED`))
 
 const otherToolchains = [...toolchains.keys()].filter((name) => !(name in ownLayers))

@@ -7,7 +7,7 @@
 import { ownFeatures, type SettingsInput } from "@distkv/core"
 import { baseline, feature } from "@distkv/core/internal/simulator"
 import type { Workload } from "./clients/SimClient.ts"
-import { withIndexes } from "./indexes/IndexPlan.ts"
+import { drawIndexOverrides, withIndexes } from "./indexes/IndexPlan.ts"
 import { atLevel } from "./world/Levels.ts"
 import { calmNetwork, type NetworkFaults } from "./world/NetworkFaults.ts"
 import { makePrng, type Prng } from "./world/Prng.ts"
@@ -158,7 +158,7 @@ export const drawPlan = (seed: number, overrides: PlanOverrides = {}): SimPlan =
   overrides.failovers === true
     ? drawFailoverPlan(seed, overrides)
     : overrides.indexes === true
-    ? withIndexes(drawGeneralPlan(seed, overrides))
+    ? withIndexes({ ...drawGeneralPlan(seed, drawIndexOverrides(seed, overrides)), overrides })
     : drawGeneralPlan(seed, overrides)
 
 const failoverClasses: ReadonlyArray<FaultClass> = ["kill", "reset"]

@@ -15,8 +15,13 @@ type Writer = (key: string, value: string) => Promise<Ended>
 
 const runNode = (...args: ReadonlyArray<string>): Promise<Ended> =>
   new Promise((resolve) =>
-    execFile(process.execPath, args, { timeout: 120_000 }, (error, stdout, stderr) =>
-      resolve({ isOk: error === null, output: error === null ? stdout : stderr || error.message }))
+    execFile(
+      process.execPath,
+      args,
+      { timeout: 120_000 },
+      (error, stdout, stderr) =>
+        resolve({ isOk: error === null, output: error === null ? stdout : stderr || error.message })
+    )
   )
 
 const demand = async (ending: Promise<Ended>): Promise<string> => {

@@ -8,7 +8,7 @@ import { putSessionKey, sessionKeyBytes, type SessionRow } from "../../src/domai
 import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
 import { type RowTable, RowTables, tableSpan } from "../../src/store/tables/RowTables.ts"
 
-/** Table 7: a byte under each id. */
+/** Table 8: a byte under each id. */
 class Ledger implements RowTable {
   readonly bytes = new Map<number, number>()
   private readonly changed = new Set<number>()
@@ -31,8 +31,8 @@ class Ledger implements RowTable {
     const rows = [...this.changed].map((id): SessionRow => {
       const byte = this.bytes.get(id)
       const row = allocate(sessionKeyBytes + 1)
-      row[putSessionKey(row, id as SessionId, 7 * tableSpan)] = byte ?? 0
-      return { session: id as SessionId, block: 7 * tableSpan, bytes: byte === undefined ? null : row }
+      row[putSessionKey(row, id as SessionId, 8 * tableSpan)] = byte ?? 0
+      return { session: id as SessionId, block: 8 * tableSpan, bytes: byte === undefined ? null : row }
     })
     this.changed.clear()
     return rows
@@ -74,7 +74,7 @@ describe("the tables of a state", () => {
     const ledger = new Ledger()
     ledger.set(4, 1)
     const rows = new RowTables([ledger]).takeRows().map(({ bytes }) => bytes!)
-    assert.match(new RowTables().load(rows) ?? "", /does not know table 7/)
+    assert.match(new RowTables().load(rows) ?? "", /does not know table 8/)
     assert.match(new RowTables([new Ledger()]).load([new Uint8Array(3)]) ?? "", /cut off/)
   })
 })

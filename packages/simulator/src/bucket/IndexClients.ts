@@ -18,7 +18,7 @@ export class IndexClients {
     const { replicas } = world
     const random = replicas.world.random.fork("indexes")
     const repeat = () =>
-      replicas.world.after(random.exponential(T / 2), () => {
+      replicas.world.after(random.exponential(T / 4), () => {
         if (this.isOver) return
         const serving = replicas.all.filter(({ isPaused, services }) => services !== null && !isPaused)
         if (serving.length > 0) random.pick(serving).fork(random.chance(0.8) ? writeAtRandom(random, 2 * T) : this.read)
@@ -44,6 +44,7 @@ export class IndexClients {
   /** Ends the calls. The last cluster must finish the fillings and drops that earlier ones have begun (I303). */
   end(): void {
     const { replicas } = this.world
+    replicas.run(5 * T)
     this.isOver = true
     replicas.run(30 * T)
     const { entries } = replicas.call(replicas.all[0]!.id, (kv) => kv.list({ limit: 10_000, timeout: "30 seconds" }))

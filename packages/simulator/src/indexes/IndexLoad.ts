@@ -87,7 +87,7 @@ export class IndexLoad {
         (this.isLoaded() ? random.pick(calls)() : Effect.void).pipe(
           Effect.catch(() => Effect.void),
           Effect.catchDefect((defect) => Effect.sync(() => world.violate("I302", `a call dies: ${String(defect)}`))),
-          Effect.andThen(Effect.sleep(random.exponential(nodes.size * spanMs / 20)))
+          Effect.andThen(Effect.sleep(random.exponential(nodes.size * spanMs / 8)))
         )
       )))
     repeat([() => Effect.map(writeAtRandom(random, spanMs), (revision) => this.answered(revision))])

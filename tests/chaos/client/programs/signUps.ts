@@ -13,15 +13,17 @@ const connectTo = async (place: number) => {
 
 const clients = await Promise.all(Array.from({ length: action === "race" ? 100 : 1 }, (_, n) => connectTo(n)))
 if (action === "race") {
-  const ends = await Promise.all(clients.map(({ users }, n) =>
-    users.set(`caller${n}`, { email: "ann@example.com" }, { timeout: "30s" }).then(
-      () => "stored",
-      (error: unknown) =>
-        error instanceof DistKvError && error.code === "InvalidRequest"
-          ? `duplicate ${error.duplicate?.join()}, applied: ${error.applied}`
-          : String(error)
+  const ends = await Promise.all(
+    clients.map(({ users }, n) =>
+      users.set(`caller${n}`, { email: "ann@example.com" }, { timeout: "30s" }).then(
+        () => "stored",
+        (error: unknown) =>
+          error instanceof DistKvError && error.code === "InvalidRequest"
+            ? `duplicate ${error.duplicate?.join()}, applied: ${error.applied}`
+            : String(error)
+      )
     )
-  ))
+  )
   console.log(JSON.stringify(ends))
 } else {
   const { entries } = await clients[0]!.users.index.byEmail.list()

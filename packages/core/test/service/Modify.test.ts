@@ -120,7 +120,7 @@ describe("a shared write", () => {
 
   it("whose value is refused fails the call with that value", () => {
     const { ends, store } = sharing()
-    store.fail(new InvalidRequest({ message: "too large" }))
+    store.fail(new InvalidRequest({ message: "too large", tooLarge: true }))
     assert.strictEqual(store.commit(), "ab")
     assert.deepStrictEqual(ends(), [["a", 2], ["a", 2], ["ab", 2], "InvalidRequest"])
   })

@@ -18,6 +18,8 @@ export interface ClusterNode {
   readonly raft: string
   /** The command that stands for `distkv`. */
   program: Command
+  /** Its program takes messages. */
+  hasIpc?: boolean
   child?: ChildProcess
 }
 
@@ -29,6 +31,8 @@ export interface NodesOptions {
   readonly hasSmallDisk?: boolean | undefined
   /** Further flags of all nodes. */
   readonly flags?: ReadonlyArray<string> | undefined
+  /** Tells the nodes of a second cluster from those of the first. Default: "n". */
+  readonly idPrefix?: string | undefined
 }
 
 interface ClusterJson {
@@ -42,11 +46,12 @@ export class Nodes {
   private readonly hosts: Hosts
   private readonly flags: ReadonlyArray<string>
 
-  constructor(directory: string, hosts: Hosts, { flags = [], hasSmallDisk, isOnLoopback, program }: NodesOptions) {
+  constructor(directory: string, hosts: Hosts, options: NodesOptions) {
+    const { flags = [], hasSmallDisk, idPrefix = "n", isOnLoopback, program } = options
     this.flags = flags
     this.hosts = hosts
     this.all = [0, 1, 2].map((i) => {
-      const id = `n${i + 1}`
+      const id = `${idPrefix}${i + 1}`
       const dataDir = join(directory, id)
       const host = isOnLoopback === true ? undefined : hosts.add(id)
       const [ip, offset] = host === undefined ? ["127.0.0.1", i] : [host.ip, 0]
@@ -75,7 +80,7 @@ export class Nodes {
       program: host === undefined ? program : this.hosts.at(host, "/", program),
       dataDir,
       flags: [...flags, ...host === undefined ? [] : ["--insecure-http"], ...this.flags, ...moreFlags],
-      ipc: false
+      ipc: node.hasIpc === true
     })
     node.child = child
     await listening(patienceMs)

@@ -100,7 +100,7 @@ const UnchangedJson = Schema.Struct({
   count: Schema.Int
 })
 
-/** Only our own recipes send the further fields and the guard for an unchanged range, so the API's description omits them. */
+/** Only our own code sends the further fields and the guard for an unchanged range, so the API does not list them. */
 const WholeTxnJson = Schema.Struct({
   ...TxnJson.fields,
   if: Schema.optionalKey(Schema.Array(Schema.Union([...GuardJson.members, UnchangedJson]))),

@@ -187,8 +187,7 @@ describe("a token", () => {
     assert.match(cluster.call(follower, failure(using("write", ["users/a"], list))), /right to its whole collection/)
   })
 
-  // fails-with: own-prefix-reads-indexes
-  // fails-with: drop-ignores-the-prefix
+  // fails-with: own-prefix-reads-indexes, drop-ignores-the-prefix
   it("reaches the keys of an index only through its whole collection, and never writes them", () => {
     const { cluster, leader } = withOlderRecords(2)
     cluster.call(leader, list)

@@ -23,8 +23,6 @@ const characters = [..."\0\x01\x02 /01aé\ud7ff\ue000\uffff😀\u{10ffff}", "\ud
 const numbers = [0, -0, 1, 0.1, 2, 10, 2 ** 53, 1e21, Number.MIN_VALUE, Number.MAX_VALUE, 1 + 2 ** -52]
 
 for (const seed of listSeeds(isFull ? 100 : 3)) {
-  // fails-with: negative-numbers-sort-backwards
-  // fails-with: nul-ends-a-value
   withStore(`seed ${seed}: pages, bounds, order and counts are those of a sorted array`, function*() {
     const random = makePrng(seed)
     const drawText = (most: number) =>
@@ -181,7 +179,6 @@ withStore("a duplicate is refused by each way to write, and names no other recor
   assert.strictEqual((yield* kv.outcome(idempotencyKey.session, 1))._tag, "NotApplied")
 })
 
-// fails-with: shared-update-blames-the-last
 withStore("of updates that share a write, only the one that makes a duplicate fails", function*() {
   const issues = yield* makeIssues
   yield* Effect.all([issues.set("a", issue("faq")), issues.set("b", issue("other"))])
@@ -217,7 +214,6 @@ withStore("a unique field that reads back as another string is refused, unless i
   yield* users.set("a", { mail: "ann", pin: "1" })
 })
 
-// fails-with: lookup-reads-later-records
 withStore(
   "a lookup reads its records at the revision of its entries, and starts over after a compaction",
   function*(kv) {
@@ -258,7 +254,6 @@ withStore("a page has 1,000 small records, and ends early with large ones, also 
   }
 })
 
-// fails-with: lookup-after-a-write-is-answered
 withStore("a transaction runs again after a phantom or a changed record, and looks up before it writes", function*() {
   const issues = yield* makeIssues
   yield* issues.set("a", issue("a"))

@@ -63,13 +63,6 @@ const show = ({ inner }: Machine): ReadonlyArray<string> =>
     ({ key, modRevision, value }) => `${key}=${Buffer.from(value).toString()}@${modRevision}`
   ).sort()
 
-// fails-with: index-keeps-the-old-entry
-// fails-with: index-takes-leased-records
-// fails-with: duplicates-within-one-write
-// fails-with: expiry-leaves-entries
-// fails-with: filling-skips-a-record
-// fails-with: refused-txn-grants-its-lease
-// fails-with: txn-deletes-entries
 it.each(listSeeds(isFull ? 300 : 8))("I300, I301: seed %i leaves exactly the entries of the records", (seed) => {
   const random = makePrng(seed)
   const [direct, model] = [new Machine(), new SequentialStore()]

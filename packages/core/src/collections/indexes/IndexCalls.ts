@@ -8,7 +8,7 @@ import type { DecodeFailed } from "../DecodeFailed.ts"
 
 type Scalar = string | number | boolean
 
-/** JSON stores such a value as a string, as it does a `Date`. The type of Effect's `DateTime.Utc` lacks its `toJSON`. */
+/** JSON stores such a value as a string, like a `Date`. The type of Effect's `DateTime.Utc` lacks its `toJSON`. */
 type Dated = { readonly toJSON: () => string } | { readonly _tag: "Utc"; readonly epochMilliseconds: number }
 
 /** An Effect Schema stores these as strings of its own form. */

@@ -36,7 +36,7 @@ export interface OtherIndex {
 const recordsAtOnce = 250
 const pageBytes = 4 * 1024 * 1024
 
-/** Reads the first of these keys, and at least two. Fewer are read at once if their values are too large for one call. */
+/** Reads the first of these keys, and at least two. It takes fewer at once if they are too large for one call. */
 const readFirst = Effect.fnUntraced(function*(
   reads: PageReads,
   keys: ReadonlyArray<string>,

@@ -79,13 +79,12 @@ const encodeNumber = (number: number): string => {
   return number < 0 ? toHex(~high) + toHex(~low) : toHex(high | 0x8000_0000) + toHex(low)
 }
 
-// With the flag u, the surrogates of a pair do not match.
-// oxlint-disable-next-line no-control-regex
-const escaped = /[\0\x01\ud7ff-\udfff]/gu
+// With the flag u, the surrogates of a pair do not match. Unicode never changes its set of control characters.
+const escaped = /[\p{Cc}\ud7ff-\udfff]/gu
 
 const escape = (character: string): string => {
   const code = character.charCodeAt(0)
-  return (code <= 1 ? "\x01" : "\ud7ff") + code.toString(16)
+  return code <= 1 ? `\x01${code}` : code >= 0xd7ff ? `\ud7ff${code.toString(16)}` : character
 }
 
 export const encodeValue = (value: IndexValue): string =>

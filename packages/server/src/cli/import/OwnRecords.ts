@@ -1,7 +1,7 @@
 /**
  * Recognizes the records that distkv's own features keep among the keys. They are valid only together, so only a backup
- * moves them. Only indexes have a reserved prefix: a record is told by the form of its key, and by its value if a user's key could
- * have that form. Records on a lease need no rule, since an import leaves out all of those.
+ * moves them. Only indexes have a reserved prefix. Any other record is told by the form of its key, and by its value if
+ * a user's key could have that form. Records on a lease need no rule, since an import leaves out all of those.
  */
 import { indexRoot, splitReadyKey } from "@distkv/core/internal"
 import { findQueuePrefix, isStamp, readSchedule } from "@distkv/jobs/internal"

@@ -79,7 +79,8 @@ export const playIndexes = async ({ figures, nodes, problems }: Trial, setup: Tr
   await demand(runNode(current.program, "backup", backup, "--endpoint", first.url))
   await Promise.all(nodes.all.map((node) => nodes.kill(node)))
   rmSync(first.dataDir, { recursive: true })
-  await demand(runNode(current.program, "restore", backup, "--data-dir", first.dataDir, "--raft", first.raft))
+  const flags = ["--data-dir", first.dataDir, "--raft", first.raft, "--node-id", first.id]
+  await demand(runNode(current.program, "restore", backup, ...flags))
   await nodes.start(first)
   const twin = await makeWriters(first.url, setup)["distkv set"]!("users/twin", '{"email":"ann@example.com"}')
   if (!twin.output.includes("same value")) problems.push(`after a restore, a duplicate got: ${twin.output}`)

@@ -1,6 +1,6 @@
 /** The records as a collection with a unique index on their addresses. */
 import type { DistKv } from "distkv/promises"
-import { emailOf, keyOf, type Records, scatter } from "./Records.ts"
+import { emailOf, keyOf, nowMs, type Records, scatter } from "./Records.ts"
 
 const patient = { timeout: "60s" } as const
 
@@ -17,12 +17,15 @@ const withIndex = async <A>(
 const openUsers = (kv: DistKv, prefix: string) =>
   kv.collection(prefix, undefined, { indexes: { byEmail: { on: ["email"], unique: true } } })
 
-/** Returns once the store is filling the index. */
+/** Returns once the store is filling the index, as the error of a wait tells. */
 export const declareIndex = (endpoints: ReadonlyArray<string>, records: Records): Promise<void> =>
-  withIndex(endpoints, records, (users) =>
-    users.index.byEmail.ready({ timeout: "2s" }).catch((error: unknown) => {
-      if (!/has indexed \d+ of the older records/.test(String(error))) throw error
-    }))
+  withIndex(endpoints, records, async ({ index: { byEmail } }) => {
+    for (const deadline = nowMs() + 60_000;;) {
+      const ended = await byEmail.ready({ timeout: "1s" }).then(() => "it was ready at once", String)
+      if (/has indexed \d+ of the older records/.test(ended)) return
+      if (!ended.includes("within the timeout") || nowMs() > deadline) throw new Error(ended)
+    }
+  })
 
 export const awaitIndex = (endpoints: ReadonlyArray<string>, records: Records): Promise<void> =>
   withIndex(endpoints, records, (users) => users.index.byEmail.ready())

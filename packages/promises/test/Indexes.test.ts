@@ -42,7 +42,7 @@ it("a unique field that the schema would change is refused, also by update, op.s
   await users.set("a", user("ann"))
   const writes = [
     users.set("b", user("Ann")),
-    users.update("b", () => user("Ann"), { initial: user("bob") }),
+    users.update("b", () => user("Ann"), { initial: { ...user("bob"), team: "red" } }),
     kv.txn({ then: [users.op.set("b", user("Ann"))] }),
     kv.transaction(async (tx) => tx.collection(users).set("b", user("Ann")))
   ]
@@ -89,5 +89,6 @@ it("ready ends with its signal, and when the store closes", async () => {
   const aborted = rejection("Aborted", byEmail.ready({ signal: controller.signal }))
   const closed = rejection("Shutdown", byEmail.ready())
   controller.abort()
-  await Promise.all([aborted, closed, kv.close()])
+  await kv.close()
+  assert.deepStrictEqual([(await aborted).code, (await closed).code], ["Aborted", "Shutdown"])
 })

@@ -34,6 +34,6 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["cold", define("gets, a scan and a deletion among a million records on cold, throttled disks", { run: playCold })],
   ["compared", define("two packages read 200,000 records there", { count: 200_000, nodes: 1, run: playCompared })],
   ["ten-million", define("ten million ordered records on one node", { count: 10_000_000, nodes: 1, run: playOrdered })],
-  ["indexed", define("an index over them fills through a killed leader", { nodes: 3, run: playIndexed })],
+  ["indexed", define("an index fills through a killed leader", { bytes: 250, nodes: 3, run: playIndexed })],
   ["export", define("a million records go into another cluster, whose leader is killed", { nodes: 3, run: playExport })]
 ])

@@ -38,6 +38,8 @@ export {
 } from "./domain/HostPort.ts"
 export { httpStatusOf } from "./domain/HttpStatus.ts"
 export { refusalText } from "./domain/Identity.ts"
+export { describeIndex } from "./domain/indexes/Definition.ts"
+export { indexRoot, toEntryBase } from "./domain/indexes/Layout.ts"
 export { intersect, isWithin, type KeyInterval } from "./domain/KeyInterval.ts"
 export { LeaseOwner, maxLeasesAtOnce, Ttl, withTtl } from "./domain/Lease.ts"
 export {

@@ -29,6 +29,8 @@ export interface NodesOptions {
   readonly isOnLoopback?: boolean | undefined
   /** The first node gets a file system of its own. */
   readonly hasSmallDisk?: boolean | undefined
+  /** Further flags of all nodes. */
+  readonly flags?: ReadonlyArray<string> | undefined
   /** Tells the nodes of a second cluster from those of the first. Default: "n". */
   readonly idPrefix?: string | undefined
 }
@@ -42,8 +44,11 @@ interface ClusterJson {
 export class Nodes {
   readonly all: ReadonlyArray<ClusterNode>
   private readonly hosts: Hosts
+  private readonly flags: ReadonlyArray<string>
 
-  constructor(directory: string, hosts: Hosts, { hasSmallDisk, idPrefix = "n", isOnLoopback, program }: NodesOptions) {
+  constructor(directory: string, hosts: Hosts, options: NodesOptions) {
+    const { flags = [], hasSmallDisk, idPrefix = "n", isOnLoopback, program } = options
+    this.flags = flags
     this.hosts = hosts
     this.all = [0, 1, 2].map((i) => {
       const id = `${idPrefix}${i + 1}`
@@ -74,7 +79,7 @@ export class Nodes {
     const { child, listening } = spawnNode({
       program: host === undefined ? program : this.hosts.at(host, "/", program),
       dataDir,
-      flags: [...flags, ...host === undefined ? [] : ["--insecure-http"], ...moreFlags],
+      flags: [...flags, ...host === undefined ? [] : ["--insecure-http"], ...this.flags, ...moreFlags],
       ipc: node.hasIpc === true
     })
     node.child = child

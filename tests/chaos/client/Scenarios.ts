@@ -6,6 +6,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { patienceMs } from "../replicas/Fleet.ts"
 import { atLeast, atMost } from "../run/Report.ts"
 import type { FaultName } from "./Faults.ts"
+import { playIndexes } from "./Indexes.ts"
 import { blockAllServices, embedNodes, silenceLeaders } from "./Members.ts"
 import type { NodesOptions } from "./Nodes.ts"
 import { routes, type Trial, type TrialSetup } from "./Trial.ts"
@@ -129,6 +130,14 @@ const oldClient = (release: string): Scenario => ({
   }
 })
 
+const indexes: Scenario = {
+  description: "100 callers sign up with one address, and four other kinds of writers keep the index",
+  release: "0.8.0",
+  isOnLoopback: true,
+  flags: ["--etcd"],
+  run: playIndexes
+}
+
 export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["crashes", eachNode("each node in turn is killed, then stopped", ["killed", "stopped"])],
   [
@@ -142,6 +151,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["slow", slow],
   ["disk", disk],
   ["thread", thread],
+  ["indexes", indexes],
   ["silent", silent],
   ["blocked", blocked],
   ["nodes-0.2.0", oldNodes("0.2.0")],

@@ -7,6 +7,7 @@ export { type NestedGuard, sideAfter, trunk } from "../domain/calls/NestedTxn.ts
 export { Command, commandKind, type CommandOf, entryIn, type KeyRange, numberIn } from "../domain/Command.ts"
 export { baseline, feature, ownLevel, toLevelField } from "../domain/Features.ts"
 export { linkReach } from "../domain/HistoryEvent.ts"
+export { findIndexStatuses, type IndexRequest } from "../domain/indexes/IndexRequest.ts"
 export { isWithin } from "../domain/KeyInterval.ts"
 export { findMember, foundedClusterId, hasFeature, levelOf, needsLink, voterIds } from "../domain/Membership.ts"
 export { defaultTimeoutMs } from "../domain/Milliseconds.ts"

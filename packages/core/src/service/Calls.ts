@@ -26,6 +26,7 @@ import { holdsLease } from "../raft/reads/VoteWithholding.ts"
 import type { Admission } from "../raft/roles/Admission.ts"
 import { type PendingWrite, pendingWrite, type WriteSettlement } from "../raft/writes/PendingWrite.ts"
 import type { Checked } from "../requests/Checks.ts"
+import { explainIndexRefusal } from "../requests/IndexChecks.ts"
 import type { ReadDemand } from "../requests/Requests.ts"
 import type { Place } from "../requests/SessionChecks.ts"
 import { encodeCommand, flawOfLevel, missingFeature } from "../store/Commands.ts"
@@ -159,9 +160,11 @@ export class Calls {
       this.admission.lastWaitMs = wasHeld ? 0 : 1000 * this.secondsSince(began)
       this.countWrite(-1, -record.length)
       backlog?.leave(number, settlement._tag === "Applied")
-      const exit = settlement._tag === "Applied"
-        ? toResult(settlement.outcome, record)
-        : Exit.fail(explained(this.node.state, toWriteError(settlement)))
+      const exit = settlement._tag !== "Applied"
+        ? Exit.fail(explained(this.node.state, toWriteError(settlement)))
+        : settlement.outcome._tag === "IndexRefused" && command._tag !== "Seal"
+        ? Exit.fail(explainIndexRefusal(settlement.outcome, this.node.state.machine.tables.indexes.all))
+        : toResult(settlement.outcome, record)
       if (Exit.isFailure(exit)) this.countFailure(exit.cause)
       done(exit)
     })

@@ -21,6 +21,7 @@ import {
 import { findUpgradeUse } from "../domain/calls/UpgradeRequest.ts"
 import type { CommandOf, Outcome } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
+import { findIndexRequest } from "../domain/indexes/IndexRequest.ts"
 import { maxLeases } from "../domain/Lease.ts"
 import { hasFeature } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
@@ -44,10 +45,12 @@ import { writeOptions } from "../requests/WriteChecks.ts"
 import { missingFeature } from "../store/Commands.ts"
 import { measurePastReads } from "../store/commands/PastReadSizes.ts"
 import { type FinishedTxn, type Running, type TxnMode, TxnRun } from "../store/commands/TxnRun.ts"
+import { isClosed } from "../store/indexes/ClosedKeys.ts"
 import type { Txn, TxnResult } from "../Txn.ts"
 import type { Calls, Look } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
 import { finishFirstLevel } from "./FinishUpgrade.ts"
+import { serveIndexRequest } from "./IndexCalls.ts"
 import { leastTtl, tooManyLeases } from "./LeaseCalls.ts"
 import { measured, workLimit } from "./LongReads.ts"
 import { readTimes, withTime } from "./TimeLeft.ts"
@@ -78,7 +81,13 @@ export const runLook = (node: NodeState, begin: (mode: TxnMode) => Running): Loo
     if (run === null || readableFrom !== machine.readableFrom) {
       const { revision } = machine
       readableFrom = machine.readableFrom
-      run = begin({ at: revision, revision, readableFrom, tables: null })
+      run = begin({
+        at: revision,
+        revision,
+        readableFrom,
+        tables: null,
+        areIndexesClosed: isClosed(machine.membership)
+      })
     }
     if (run.at < readableFrom) return Exit.fail(answered(() => new Compacted({ compactRevision: readableFrom })))
     const finished = run.goOn(machine.hasPast ? workLimit(node) : Number.POSITIVE_INFINITY)
@@ -322,6 +331,8 @@ export const makeDirectTxn =
     if (timeout instanceof InvalidRequest) return resume(Exit.fail(timeout))
     const place = placeOf(options)
     if (place instanceof InvalidRequest) return resume(Exit.fail(place))
+    const request = findIndexRequest(given)
+    if (request !== undefined) return resume(serveIndexRequest(node, calls, request, timeout, place))
     new TxnCall(node, calls, command, place, timeout).begin(resume)
   }
 

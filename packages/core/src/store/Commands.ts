@@ -33,6 +33,9 @@ import { deleteRange } from "./commands/DeleteRange.ts"
 import { endLease } from "./commands/EndLease.ts"
 import { grantLease } from "./commands/GrantLease.ts"
 import { guardedTxn } from "./commands/GuardedTxn.ts"
+import { advanceIndex } from "./commands/indexes/AdvanceIndex.ts"
+import { declareIndex } from "./commands/indexes/DeclareIndex.ts"
+import { dropIndex } from "./commands/indexes/DropIndex.ts"
 import { markLeases } from "./commands/leases/MarkLeases.ts"
 import { nestedTxn } from "./commands/nested/NestedTxn.ts"
 import { noOp } from "./commands/NoOp.ts"
@@ -62,7 +65,10 @@ const definitions: { readonly [Tag in Command["_tag"]]: Definition<CommandOf<Tag
   OpenOwnedSession: openOwnedSession,
   GuardedTxn: guardedTxn,
   NestedTxn: nestedTxn,
-  MarkLeases: markLeases
+  MarkLeases: markLeases,
+  DeclareIndex: declareIndex,
+  DropIndex: dropIndex,
+  AdvanceIndex: advanceIndex
 }
 
 export const definitionOf = (command: Command): Definition<Command> => definitions[command._tag]

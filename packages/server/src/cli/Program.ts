@@ -7,6 +7,7 @@ import { benchCommand } from "./commands/BenchCommand.ts"
 import { memberCommand, statusCommand, transferCommand, upgradeCommand } from "./commands/ClusterCommands.ts"
 import { importCommand } from "./commands/ImportCommand.ts"
 import { incrementCommand } from "./commands/IncrementCommand.ts"
+import { indexesCommand } from "./commands/IndexesCommand.ts"
 import { initCommand, keysCommand, secretCommand } from "./commands/KeyCommands.ts"
 import { leaseCommand } from "./commands/LeaseCommands.ts"
 import { electCommand, lockCommand } from "./commands/LockCommands.ts"
@@ -63,6 +64,7 @@ export const command = Command.make("distkv").pipe(
         importCommand,
         redisCommand,
         verifyCommand,
+        indexesCommand,
         compactCommand,
         defragCommand
       ]

@@ -28,6 +28,7 @@ import { stability } from "./progress/Stability.ts"
 import { abandonedLeases } from "./state/AbandonedLeases.ts"
 import { boundedCheckpoints } from "./state/BoundedCheckpoints.ts"
 import { discardedState } from "./state/DiscardedState.ts"
+import { exactIndexes } from "./state/ExactIndexes.ts"
 import { exactlyOnce } from "./state/ExactlyOnce.ts"
 import { indexedExpiry } from "./state/IndexedExpiry.ts"
 import { keptPast } from "./state/KeptPast.ts"
@@ -77,5 +78,6 @@ export const allInvariants: ReadonlyArray<(view: GlobalView) => Invariant> = [
   indexedExpiry,
   boundedCheckpoints,
   wholeRevisions,
-  measuredTxns
+  measuredTxns,
+  exactIndexes
 ]

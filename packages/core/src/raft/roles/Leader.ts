@@ -10,6 +10,7 @@ import type { Envelope } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { CatchingUp } from "../catchup/CatchingUp.ts"
 import { DiskPacing } from "../disks/DiskPacing.ts"
+import { IndexBuilder } from "../indexes/IndexBuilder.ts"
 import { LeaseKeeper } from "../leases/LeaseKeeper.ts"
 import type { StoreClock } from "../leases/StoreClock.ts"
 import { LeaderLog } from "../log/LeaderLog.ts"
@@ -62,6 +63,7 @@ export class Leader implements Leadership, RoleBehaviour {
   private readonly reads: LeaderReads
   private readonly reporting: Reporting
   private readonly leases: LeaseKeeper
+  private readonly indexes: IndexBuilder
   private readonly traces: WriteTraces
   private readonly beatPace: BeatPace
   private readonly silence: SilenceLimit
@@ -93,6 +95,7 @@ export class Leader implements Leadership, RoleBehaviour {
     this.memory = log.memory
     this.gate = new WriteGate(node, { catchingUp, changes, disks, leases, log, space, transfer })
     this.proposals = new Proposals(node, { catchingUp, health, leases, log, replication }, this.gate)
+    this.indexes = new IndexBuilder(node, { gate: this.gate, log, space })
     this.takeWaiting()
   }
 
@@ -171,6 +174,7 @@ export class Leader implements Leadership, RoleBehaviour {
       // Keep-alives may have arrived in this turn, so only now is it clear what has ended.
       leases.decide(!transfer.isUnderWay)
       leases.ask()
+      this.indexes.advance()
       // One append tells a follower about new entries, the commit index and the round.
       if (transfer.isUnderWay || node.closing) replication.release()
       replication.flush()
@@ -191,6 +195,7 @@ export class Leader implements Leadership, RoleBehaviour {
     // Entries often need less memory than was set aside for them, and no further message may come.
     if (waitsForMemory && !log.memory.holdsWrites) node.turn.goOn()
     leases.beginSoon()
+    if (node.turn.next === null && this.indexes.isDue) node.turn.goOn()
     // Callers may read the state at once, so they are answered when it is consistent.
     node.answerCallers()
   }
@@ -321,6 +326,7 @@ export class Leader implements Leadership, RoleBehaviour {
     this.health.offer()
     if (node.replica?.isLeaving === true) this.handOverBeforeClosing()
     if (!this.transfer.isUnderWay) this.log.history.cut()
+    this.indexes.advance(true)
     this.digestCheck.tick()
   }
 

@@ -10,6 +10,7 @@ import type { NodeId } from "../../domain/Identity.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { LogStore } from "../../ports/LogStore.ts"
 import { warnOfSlowdowns } from "../catchup/SlowdownWarning.ts"
+import { warnOfFlawedIndexes } from "../indexes/FillingWarnings.ts"
 import { suspicionTimer } from "../timing/Suspicion.ts"
 import { Candidate } from "./Candidate.ts"
 import type { Leader, ReadForPeer } from "./Leader.ts"
@@ -88,6 +89,7 @@ const lead = Effect.fnUntraced(function*(
   yield* Effect.forkScoped(heartbeatTimer(node, (now) => leader.maySkipBeat(now)))
   yield* Effect.forkScoped(quorumTimer(node, () => leader.quorumLateAt))
   yield* Effect.forkScoped(warnOfSlowdowns(node))
+  yield* Effect.forkScoped(warnOfFlawedIndexes(node))
   // If a peer's fiber fails, the log is damaged. That ends the node, not only the fiber.
   yield* Effect.raceFirst(pump(node, inbox, leader), Effect.andThen(FiberMap.join(peers), Effect.never))
   leader.end()

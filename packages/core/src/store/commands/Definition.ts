@@ -9,6 +9,7 @@ import type { Membership } from "../../domain/Membership.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
 import type { KeyExpiry } from "../expiry/KeyExpiry.ts"
+import type { IndexSource } from "../indexes/EntryPlan.ts"
 import type { Leases } from "../tables/Leases.ts"
 import type { RowTables } from "../tables/RowTables.ts"
 import type { TokenChanges } from "../tables/TokenChanges.ts"
@@ -17,14 +18,14 @@ import type { Applied, KeyValueView, StoreCounters } from "./KeyValue.ts"
 import type { Prepared, PreparedSource } from "./Prepared.ts"
 
 /** The replicated state beside the keys. */
-export interface ClusterState {
+export interface ClusterState extends IndexSource {
   /** The last entry applied before the command. */
   readonly applied: LogIndex
   readonly membership: Membership
   readonly sessions: WriteSessions
   readonly leases: Leases
   readonly ends: KeyExpiry
-  readonly tables: Pick<RowTables, "tokens" | "sessionOwners" | "leaseMarks">
+  readonly tables: Pick<RowTables, "tokens" | "sessionOwners" | "leaseMarks" | "indexes">
   readonly tokenChanges: TokenChanges
   readonly configure: (membership: Membership) => void
 }

@@ -18,6 +18,7 @@ import { withTtl } from "../../domain/Lease.ts"
 import type { Revision } from "../../domain/Position.ts"
 import type { HistoryEvent, PreviousEntry, Scan, StateMeta, StoredMetadata } from "../../ports/StateStore.ts"
 import type { KeyTime } from "../expiry/KeyExpiry.ts"
+import type { Planned } from "../indexes/EntryPlan.ts"
 import type { Attachment } from "../tables/Attachment.ts"
 import type { FinishedTxn } from "./TxnRun.ts"
 
@@ -35,6 +36,10 @@ export interface KeyValueView {
   readonly eventAt: (revision: Revision, key?: Key) => HistoryEvent | undefined
   /** For a txn that was executed over several turns: its result. */
   readonly txn?: FinishedTxn | undefined
+  /** The same for the search of a range, … */
+  readonly found?: ReadonlyArray<Entry> | undefined
+  /** … and for the changes of index entries. */
+  readonly plan?: Planned | undefined
 }
 
 type Counted = "revision" | "compactRevision" | "historyBytes" | "historyCutBytes" | "keys"

@@ -10,11 +10,21 @@ import { type CommandOf, maxTxnOperations, maxWideTxnOperations } from "../../do
 import type { Key } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
+import { type IndexSource, planWrites } from "../indexes/EntryPlan.ts"
+import { addEntryEvents, type BeginPlan, findPlan, toKeys, withPlan } from "../indexes/Planning.ts"
 import { detached } from "../tables/Attachment.ts"
 import { type Definition, ordinary } from "./Definition.ts"
 import { KeyPrefetch } from "./KeyPrefetch.ts"
 import { nextRevision, nothing, putEvent } from "./KeyValue.ts"
 import { keyBytes, readKey } from "./Texts.ts"
+
+const beginPlan = (source: IndexSource, { puts }: CommandOf<"Txn">): ReturnType<BeginPlan> =>
+  puts.some(({ key }) => source.tables.indexes.concerns(key))
+    ? planWrites(
+      source,
+      puts.map((put) => ({ entry: { ...put, leaseId: null }, before: source.metadata(put.key) ?? null }))
+    )
+    : null
 
 export const txn: Definition<CommandOf<"Txn">> = {
   ...ordinary,
@@ -62,15 +72,23 @@ export const txn: Definition<CommandOf<"Txn">> = {
 
   guessChanges: (record) => getU16(record, recordHeaderBytes + 2),
 
-  prepare: ({ puts }, source) => new KeyPrefetch(source, [].values(), () => puts.map(({ key }) => key)),
+  prepare: (command, source) =>
+    withPlan(
+      source,
+      new KeyPrefetch(source, [].values(), () => toKeys(command.puts)),
+      () => beginPlan(source, command)
+    ),
 
-  apply: (view, counters, { puts }) => {
+  apply: (view, counters, command, cluster) => {
+    const { puts } = command
     if (puts.length === 0) return nothing({ _tag: "Done", revision: counters.revision })
+    const plan = findPlan(view, beginPlan(cluster, command))
+    if (plan?._tag === "IndexRefused") return nothing(plan)
     const revision = nextRevision(counters)
     const events = puts.map(({ key, value }, position) =>
       putEvent(counters, revision, position, key, value, detached, view.metadata(key) ?? null)
     )
-    return { outcome: { _tag: "Done", revision }, events }
+    return { outcome: { _tag: "Done", revision }, events: addEntryEvents(counters, events, plan) }
   },
 
   isForwardable: ({ puts }, maxValueBytes) => puts.every((put) => put.value.length <= maxValueBytes),

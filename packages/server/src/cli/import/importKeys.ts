@@ -1,4 +1,5 @@
 /** Imports an export of distkv, Consul or etcd into a running cluster. */
+import { indexRoot } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { connect } from "../Connection.ts"
 import { type CommandFailed, PartlyDone } from "../ExitStatus.ts"
@@ -28,7 +29,7 @@ const selectRecords = (
   records.filter((record) => {
     const { format, isLeased, key, leftMs, value } = record
     const mayBeOwn = format === "distkv" && !include.some((prefix) => key.startsWith(prefix))
-    const found = mayBeOwn ? own.find(key, value) : undefined
+    const found = mayBeOwn || key.startsWith(indexRoot) ? own.find(key, value) : undefined
     if (found !== undefined) tally.skipOwn(found)
     else if (isLeased) tally.skips.lease++
     else if (leftMs === 0 || (leftMs !== null && !withTtl)) tally.skips.ttl++

@@ -21,6 +21,8 @@ publicHoistPattern:
   - oxlint*
   - vitest
 allowBuilds:
+  argon2: false
+  bcrypt: false
   cpu-features: false
   dprint: false
   koffi: false

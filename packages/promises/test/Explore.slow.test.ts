@@ -1,7 +1,7 @@
 import { randomUUID } from "node:crypto"
 import { once } from "node:events"
 import { mkdtempSync, readFileSync, rmSync } from "node:fs"
-import { readFile } from "node:fs/promises"
+import { mkdir } from "node:fs/promises"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises"
@@ -161,7 +161,7 @@ describe("a run fails", () => {
     ["a lost rejection", () => void Promise.reject(new Error("lost")), /^nothing has caught Error: lost/],
     ["a deadlock", (kv) => kv.withLock("a", () => kv.withLock("a", () => 1)), /^act\(1\) never ends/],
     ["a busy loop", spin, /^the service is in a loop/],
-    ["a real file", () => readFile(import.meta.filename), /^the service uses real I\/O \(a file\)/],
+    ["a real file", () => mkdir(import.meta.dirname, { recursive: true }), /^the service uses real I\/O \(a file\)/],
     ["a condition that is not awaited", (kv, { always }) => always(kv.get("a") as never, "a"), /await the condition/]
   ])("for %s", async (_, act, message) => {
     expect((await catchFailure(playOnce(act))).message).toMatch(message)

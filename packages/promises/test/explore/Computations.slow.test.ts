@@ -10,7 +10,7 @@ import {
   sign,
   verify
 } from "node:crypto"
-import { stat } from "node:fs"
+import { mkdir } from "node:fs"
 import { text } from "node:stream/consumers"
 import { setTimeout as sleep } from "node:timers/promises"
 import { promisify } from "node:util"
@@ -82,6 +82,6 @@ it("random bytes follow the seed, and leave Math.random as it was", async () => 
 })
 
 it("names work that cannot end", async () => {
-  await expect(compute(() => Promise.all([promisify(stat)("."), derive("a", "b", 8)])))
+  await expect(compute(() => Promise.all([promisify(mkdir)(".", { recursive: true }), derive("a", "b", 8)])))
     .rejects.toThrow(/last step\. The service has started a file operation/)
 })

@@ -1,67 +1,23 @@
 /** `program` runs entry files. Those with frameworks are in `examples/partition-test`. */
-import { existsSync, mkdirSync, mkdtempSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { existsSync } from "node:fs"
 import Module from "node:module"
 import { Server } from "node:net"
-import { tmpdir } from "node:os"
-import { dirname, join } from "node:path"
+import { join } from "node:path"
 import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promises"
 import { queryObjects } from "node:v8"
-import { afterAll, expect, it, onTestFinished, vi } from "vitest"
+import { expect, it, onTestFinished, vi } from "vitest"
 import { open } from "../../src/index.ts"
 import {
   type App,
   explore,
-  type ExploreOptions,
   program,
   type ProgramOptions,
   type Step
 } from "../../src/testing/index.ts"
 import { call, catchFailure, play } from "./Exploring.ts"
+import { type Act, callExport, collect, getText, makeProject } from "./Programs.ts"
 
-const root = mkdtempSync(join(tmpdir(), "distkv-programs-"))
-mkdirSync(join(root, "node_modules", "@distkv"), { recursive: true })
-symlinkSync(join(import.meta.dirname, "..", ".."), join(root, "node_modules", "@distkv", "promises"), "junction")
-afterAll(() => rmSync(root, { recursive: true }))
-
-/** Returns the path of the first file. */
-const write = (files: Readonly<Record<string, string>>): string => {
-  const folder = mkdtempSync(join(root, "app-"))
-  for (const [name, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true })
-    writeFileSync(join(folder, name), text)
-  }
-  return join(folder, Object.keys(files)[0]!)
-}
-
-const dataDir = join(root, "data")
-const opening = `import { open } from "@distkv/promises"\nconst kv = await open(${JSON.stringify({ dataDir })})\n`
-
-const writeModule = (code: string): string => write({ "app.mjs": opening + code })
-
-const writeServer = (handler: string, rest: string = ""): string =>
-  writeModule(`import { createServer } from "node:http"
-    const server = createServer(async (req, res) => { ${handler} }).listen(3000, "127.0.0.1")\n${rest}`)
-
-type Act = (app: App<{ readonly act: (...args: ReadonlyArray<unknown>) => unknown }>) => unknown
-
-const callExport: Act = (app) => app.module.act()
-const getText: Act = async (app) => await (await app.fetch("/")).text()
-
-/** The results of the calls in the last run. */
-const collect = async (
-  entry: string | ReadonlyArray<string>,
-  act: Act = callExport,
-  options: ExploreOptions = play(call()),
-  programOptions?: ProgramOptions
-): Promise<ReadonlyArray<unknown>> => {
-  let results: Array<unknown> = []
-  await explore(() => {
-    results = []
-    const service = program<Parameters<Act>[0]["module"]>(entry, programOptions)
-    return { service, actions: { act: async (app) => results.push(await act(app)) } }
-  }, options)
-  return results
-}
+const { dataDir, opening, root, write, writeModule, writeServer } = makeProject()
 
 const restart = (at: number): Step => ({ at, node: "n2", fault: "restart", ms: 100 })
 
@@ -129,6 +85,8 @@ it("gives open and connect the node's store, and puts everything back", async ()
     await client.increment("starts")
     await client.close()
     export const act = async () => (await kv.get("starts")).text()`)
+  // The first program of a process leaves the guards for late calls.
+  await collect(entry)
   const [before, listeners] = [readAll(), process.listeners("SIGTERM")]
   expect(await collect(entry)).toEqual(["3"])
   expect(readAll().filter((value, i) => value !== before[i])).toEqual([])
@@ -234,6 +192,7 @@ it("gives a program its variables and its fetch", async () => {
 
 it.each([
   ["a file", 'await (await import("node:fs/promises")).writeFile(PATH, "")'],
+  ["a file", 'await (await import("node:fs/promises")).open(PATH, "w")'],
   ["a socket", '(await import("node:net")).connect(PATH)'],
   ["a child process", '(await import("node:child_process")).spawn(PATH)']
 ])("stops a program before it uses %s", async (what, code) => {
@@ -256,6 +215,8 @@ it.each<readonly [RegExp, () => Promise<unknown>]>([
   [/'envs' is unknown/, () => collect(writeModule(""), callExport, play(), { envs: {} } as ProgramOptions)],
   [/^the program does not load.*none\.ts/, () => collect(writeModule('import "./none.ts"'))],
   [/^the program does not load.*enum/, () => collect(write({ "app.mts": "enum A { b }" }))],
+  [/^the program does not load.*--import tsx/, () => collect(writeModule('import "@/routes"'))],
+  [/^the program does not load.*--import tsx/, () => collect(write({ "app.mjs": 'import "./a"', "a.ts": "" }))],
   [/^ReferenceError/, () => collect(writeModule("missing()"))],
   [/Redis protocol/, () => collect(writeModule("void (await open({ memory: true, redis: true })).redisUrl"))],
   [/listens at http:..localhost:1/, () => collect(writeServer(""), (app) => app.fetch("http://localhost:1/"))],

@@ -6,6 +6,7 @@
  * copies that were taken before the run, such as a module's `promisify(scrypt)`.
  */
 import { AsyncResource } from "node:async_hooks"
+import { types } from "node:util"
 import { currentOwner, intercept, realms, type Undo } from "./Globals.ts"
 
 /** Real work. Its result hands the outcome to the code that waits for it. It never rejects. */
@@ -16,12 +17,19 @@ type Callback = (...args: ReadonlyArray<unknown>) => unknown
 
 export const isCryptoJob = (type: string): boolean => type.endsWith("REQUEST") && type !== "HTTPCLIENTREQUEST"
 
+/** Node uses one array for the results of all `stat` calls. */
+const copyShared = (result: unknown): unknown =>
+  types.isFloat64Array(result) || types.isBigInt64Array(result) ? result.slice() : result
+
 /** Holds back the callback that Node stores in this field of a request. A synchronous request gets none. */
 export const holdCallback = (request: object, field: string, add: AddComputation): void => {
   const set = (callback: Callback): void => {
     const { promise, resolve } = Promise.withResolvers<() => void>()
     const context = new AsyncResource("distkv")
-    const value: Callback = (...args) => resolve(() => context.runInAsyncScope(callback, request, ...args))
+    const value: Callback = (...args) => {
+      const results = args.map(copyShared)
+      resolve(() => context.runInAsyncScope(callback, request, ...results))
+    }
     Object.defineProperty(request, field, { value, writable: true })
     add(promise)
   }
@@ -58,13 +66,18 @@ export const adoptZlibHandle = (handle: object): void => {
   })
 }
 
+/** Makes a call outside of the simulation, and settles like its Promise when the computation's turn has come. */
+export const adoptPromise = (call: () => unknown, add: AddComputation): Promise<unknown> => {
+  const result = Promise.resolve(currentOwner.run(undefined, call))
+  return new Promise((resolve) => add(Promise.allSettled([result]).then(() => () => resolve(result))))
+}
+
 const adoptPromises = (holder: object, names: ReadonlyArray<string>, add: AddComputation): ReadonlyArray<Undo> =>
   names.map((name) =>
     intercept(holder, name, {
       apply: (real, self, args) => {
-        if (currentOwner.getStore() === undefined) return Reflect.apply(real, self, args)
-        const result = Promise.resolve(currentOwner.run(undefined, () => Reflect.apply(real, self, args)))
-        return new Promise((resolve) => add(Promise.allSettled([result]).then(() => () => resolve(result))))
+        const call = (): unknown => Reflect.apply(real, self, args)
+        return currentOwner.getStore() === undefined ? call() : adoptPromise(call, add)
       }
     })
   )

@@ -9,15 +9,10 @@
  * nothing, and the results are handed over in the order in which they were asked for.
  */
 import { AsyncResource, createHook } from "node:async_hooks"
+import type { MessagePort } from "node:worker_threads"
 import { demand } from "../service/Arguments.ts"
-import {
-  adoptCryptoJob,
-  adoptWebComputations,
-  adoptZlibHandle,
-  type Computation,
-  holdCallback,
-  isCryptoJob
-} from "./Computations.ts"
+import { adoptCryptoJob, adoptWebComputations, adoptZlibHandle, type Computation, isCryptoJob } from "./Computations.ts"
+import { FileOperations } from "./FileOperations.ts"
 import {
   currentOwner,
   intercept,
@@ -29,6 +24,7 @@ import {
   syncImports,
   type Undo
 } from "./Globals.ts"
+import { Threads } from "./Threads.ts"
 
 type Callback = ((...args: ReadonlyArray<unknown>) => void) | null | undefined
 
@@ -59,7 +55,6 @@ const realIo: ReadonlyMap<string, string> = new Map([
 
 /** Real work that a service may start, but that does not end within a run. */
 const endlessWork: ReadonlyMap<string, string> = new Map([
-  ["FSREQCALLBACK", "a file operation"],
   ["WORKER", "a worker thread"],
   ["MESSAGEPORT", "a MessageChannel"],
   ["QUERYWRAP", "a DNS query"],
@@ -116,6 +111,8 @@ export class EventLoop {
   hasRun: boolean = false
   /** The kinds of real work that the service has begun, and whose end it will not see. */
   readonly unfinished: Set<string> = new Set()
+  readonly threads: Threads = new Threads()
+  readonly #files = new FileOperations((computation) => this.waitFor(computation))
   readonly #computations: Array<readonly [Owner | undefined, Computation]> = []
   readonly #undos: Array<Undo> = []
   readonly #isolate: (() => Undo) | undefined
@@ -144,6 +141,7 @@ export class EventLoop {
     try {
       loop.defer(ended.resolve, redefine(nodeRealm.process, currentRun, { value: ended.promise }))
       loop.defer(...simulateGlobals(), ...adoptWebComputations(loop.waitFor), loop.#takeRejections())
+      loop.defer(loop.threads.watch(), ...loop.#files.install())
       syncImports()
       return await body(loop)
     } finally {
@@ -153,12 +151,19 @@ export class EventLoop {
       hook.disable()
       clearImmediate(nextTurn)
       for (const timer of loop.#timers) timer[Symbol.dispose]()
+      await loop.threads.awaitExits()
     }
   }
 
   /** These are called at the end of the run, the last one first. */
   defer(...undos: ReadonlyArray<Undo>): void {
     this.#undos.push(...undos)
+  }
+
+  listUnfinished(): ReadonlyArray<string> {
+    // Each thread has ports.
+    const kinds = [...this.unfinished].filter((kind) => kind !== "a MessageChannel" || !this.threads.hasStartedAny)
+    return this.#files.hasUnfinished ? ["a file operation", ...kinds] : kinds
   }
 
   /** The next `flush` waits for this. */
@@ -220,14 +225,11 @@ export class EventLoop {
     else if (type === "TickObject" || type === "Microtask") catchErrors(owner, resource)
     else if (type === "ZLIB") adoptZlibHandle(resource)
     else if (isCryptoJob(type)) adoptCryptoJob(resource, this.waitFor)
+    else if (type === "FSREQCALLBACK") this.#files.hold(owner, resource)
     else if (realIo.has(type)) owner.onRealIo(realIo.get(type)!)
     else if (endlessWork.has(type)) this.unfinished.add(endlessWork.get(type)!)
     else if (addonWork.test(type)) this.unfinished.add(`the work of a native addon (${type})`)
-    if (type !== "FSREQCALLBACK") return
-    // It could end during a wait for a computation, or not, which would make the run depend on luck.
-    holdCallback(resource, "oncomplete", (done) => {
-      if (owner.isProgram !== true) this.defer(() => void done.then((deliver) => deliver()))
-    })
+    if (type === "MESSAGEPORT") this.threads.adoptPort(owner, resource as MessagePort)
   }
 
   #adopt(owner: Owner, timer: NodeTimer): void {

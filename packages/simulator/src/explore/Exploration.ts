@@ -9,10 +9,12 @@ import { Planner } from "./Planner.ts"
 import { playAndProbe, screen } from "./Recovery.ts"
 import { type Plan, playRun, type Subject } from "./Run.ts"
 import { shrink } from "./Shrinking.ts"
+import { outlineStory } from "./Story.ts"
 import type { Api } from "./Test.ts"
 
 export { checkNames, demand } from "../service/Arguments.ts"
 export { findDecodeFailures, isOutage, isProgrammingError } from "../service/Errors.ts"
+export { adoptPromise, type Computation } from "./Computations.ts"
 export { currentOwner, intercept, nodeRealm, realms, redefine, syncImports, type Undo } from "./Globals.ts"
 export type { ServiceProcess } from "./ServiceProcess.ts"
 export type { Api }
@@ -56,21 +58,35 @@ const simplify = async (subject: Subject, failed: Journal): Promise<Journal> => 
   return best
 }
 
-const explain = async (subject: Subject, failed: Journal, again: Journal, run: number): Promise<ExplorationFailed> => {
+/** False if a run that has passed now fails or goes differently. Then state outlives the runs. */
+const stillPasses = async (subject: Subject, passed: Journal | undefined): Promise<boolean> => {
+  if (passed === undefined) return true
+  const again = await replay(subject, passed.steps)
+  return again.finding === null && outlineStory(again) === outlineStory(passed)
+}
+
+/** `first` is the first run of the exploration, if that has passed. */
+const explain = async (
+  subject: Subject,
+  [failed, again]: readonly [Journal, Journal],
+  run: number,
+  first: Journal | undefined
+): Promise<ExplorationFailed> => {
   const { settings } = subject
   const origin = settings.steps === undefined ? `Found in run ${run + 1}` : "Found with the given steps"
-  if (!again.failsLike(failed)) return reportFailure(settings, failed, origin, false)
+  if (!again.failsLike(failed)) return reportFailure(settings, failed, origin, "otherResult")
   // Each further run would do the real I/O again.
-  if (settings.steps !== undefined || failed.finding?.reason === "io") {
-    return reportFailure(settings, again, origin, true)
-  }
+  if (settings.steps !== undefined || failed.finding?.reason === "io") return reportFailure(settings, again, origin)
+  if (!await stillPasses(subject, first)) return reportFailure(settings, failed, origin, "earlierRuns")
   const shrunk = await simplify(subject, again)
   const repeats = (await replay(subject, shrunk.steps)).failsLike(shrunk)
+  // The failure is true, but the runs of the shrinking may have caused the shorter one.
+  if (!await stillPasses(subject, first)) return reportFailure(settings, again, origin)
   return reportFailure(
     settings,
     shrunk,
     `${origin}, and shrunk from ${failed.steps.length} steps to ${shrunk.steps.length}`,
-    repeats
+    repeats ? undefined : "otherResult"
   )
 }
 
@@ -97,6 +113,7 @@ export const runExploration = async (
   const subject = { api, makeTest, settings }
   const [planner, counts] = [new Planner(settings), new Counts()]
   let needsTime = settings.settleMs !== undefined
+  let first: Journal | undefined
   for (let run = 0; run < settings.runs; run++) {
     const plan: Plan = (outline) => {
       counts.actions = outline.actions
@@ -108,11 +125,14 @@ export const runExploration = async (
     else if (journal.finding !== null && isShort && journal.hasBegunVerify) {
       const { steps } = journal
       const again = await playRun(subject, () => steps, 0, "never")
-      if (!again.failsLike(journal)) throw await explain(subject, journal, again, run)
+      if (!again.failsLike(journal)) throw await explain(subject, [journal, again], run, first)
       needsTime = true
       journal = await replay(subject, steps)
     }
-    if (journal.finding !== null) throw await explain(subject, journal, await replay(subject, journal.steps), run)
+    if (journal.finding !== null) {
+      throw await explain(subject, [journal, await replay(subject, journal.steps)], run, first)
+    }
+    first ??= journal
     counts.add(journal)
     planner.learn(journal)
   }

@@ -36,23 +36,30 @@ const savePage = ({ reportDir, seed }: Settings, page: string): readonly [file: 
   }
 }
 
-const unrepeatable =
-  "The same steps gave another result the second time. So the test depends on something outside of " +
-  "the simulation, such as a variable that outlives a run. Make all state and fakes inside the function that you " +
-  "pass to explore."
+/** Why a failure cannot be trusted. */
+export const doubts = {
+  otherResult: "The same steps gave another result the second time. So the test depends on something outside of " +
+    "the simulation, such as a variable that outlives a run. Make all state and fakes inside the function that you " +
+    "pass to explore.",
+  earlierRuns: "The first run had passed, but now fails or goes differently. So earlier runs have left state behind, " +
+    "and these steps may pass in a new process. The likely cause is state in a package, such as the counts of a rate " +
+    "limiter, since all runs share what is in node_modules. Keep that state in the store or in an object that the " +
+    "service makes, and make all fakes inside the function that you pass to explore."
+} as const
 
 export const reportFailure = (
   settings: Settings,
   journal: Journal,
   origin: string,
-  repeats: boolean
+  doubt?: keyof typeof doubts
 ): ExplorationFailed => {
+  const repeats = doubt === undefined
   const { finding, steps } = journal
   const { cause, message, reason } = finding!
   const title = repeats ? message : `a failure does not repeat: ${message}`
   const options = showOptions(settings, journal)
   const [reportFile, remark] = savePage(settings, drawPage(journal, settings.nodes, { title, origin, options }))
-  const advice = repeats ? "To repeat it, pass these options to explore:" : unrepeatable
+  const advice = repeats ? "To repeat it, pass these options to explore:" : doubts[doubt]
   return new ExplorationFailed(
     [toLine(title, 1000), tellStory(journal), `${origin}. ${advice}`, options, remark].filter(Boolean).join("\n\n"),
     { reason: repeats ? reason : "unrepeatable", seed: settings.seed, steps, reportFile },

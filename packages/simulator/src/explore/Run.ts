@@ -23,6 +23,7 @@ import { playProbes, type ProbedRun, type Probing } from "./Probes.ts"
 import { endlessLoop, type ProcessParts, ServiceProcess, toIoFinding } from "./ServiceProcess.ts"
 import { explainStuck } from "./Stuck.ts"
 import { type Api, checkTest, type Test } from "./Test.ts"
+import { threadWarning } from "./Threads.ts"
 
 export interface Subject {
   readonly api: Api
@@ -280,7 +281,7 @@ class Run implements ProcessParts, ProbedRun {
 
   #failAsStuck(node: string | null, what: string): void {
     const message = `${what} never ends: it still waits ${showSeconds(this.#limitMs)} after the last step. ` +
-      explainStuck(this.sharedStores, this.loop.unfinished)
+      explainStuck(this.sharedStores, this.loop.listUnfinished())
     this.journal.fail(node, { reason: "stuck", message, place: what.replace(/\(.*/s, "") })
   }
 }
@@ -299,6 +300,7 @@ export const playRun = async (subject: Subject, plan: Plan, settleMs: number, pr
       run.halt()
       await loop.flush()
       run.journal.isMuted = false
+      if (loop.threads.hasStartedAny) run.journal.warnings.set("threads", threadWarning)
     }
   })
   return journal.isDiscarded ? await playRun(subject, () => journal.steps, settleMs, probing) : journal

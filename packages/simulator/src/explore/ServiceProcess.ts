@@ -43,7 +43,7 @@ export const endlessLoop: Finding = {
 
 export const toIoFinding = (what: string): Finding => {
   const message = `the service uses real I/O (${what}), which cannot be simulated: pass it a fake instead. ` +
-    "Timers, crypto, zlib and synchronous file calls work. With program(url, { fetch }), open, connect and listen " +
+    "Timers, crypto, zlib, reads of files and synchronous file calls work. With program(url, { fetch }), open, connect and listen " +
     "work too, and outgoing requests get your fake."
   return { reason: "io", message, place: "", cause: new Error("the real I/O began here") }
 }
@@ -175,6 +175,7 @@ export class ServiceProcess implements Owner {
   /** None of its code runs after this. */
   halt(): void {
     this.#state = "over"
+    this.parts.loop.threads.end(this)
     for (const happening of this.open) this.end(happening, "", false)
   }
 
@@ -197,8 +198,9 @@ export class ServiceProcess implements Owner {
     this.host.after(0, () => this.#node.close())
   }
 
-  reportBug(prefix: string, error: unknown): void {
-    this.parts.journal.fail(this.#node.id, toFinding("defect", prefix, error))
+  reportBug(prefix: string, error: unknown, advice: string = ""): void {
+    const finding = toFinding("defect", prefix, error)
+    this.parts.journal.fail(this.#node.id, { ...finding, message: finding.message + advice })
   }
 
   #listBugs(cause: Cause.Cause<unknown>): ReadonlyArray<unknown> {

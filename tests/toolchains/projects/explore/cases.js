@@ -37,8 +37,9 @@ const checkProgram = async (explore, program, file) => {
   if (process.version.startsWith("v22.13.")) {
     return assert.rejects(exploreVisits(), /program needs module.registerHooks/)
   }
-  const before = readGlobals()
   const failure = await exploreVisits({ BUG: "yes" }).catch((error) => error)
+  // The first program of a process leaves the guards for late calls.
+  const before = readGlobals()
   assert.equal(failure.reason, "model", failure.message)
   assert.match(failure.message, /# 2025-12-31T.* true/)
   const again = await exploreVisits({ BUG: "yes" }, { steps: failure.steps }).catch((error) => error)

@@ -5,7 +5,9 @@ import { EventEmitter } from "node:events"
 import { basename } from "node:path"
 import type { DistKv } from "../../api/DistKv.ts"
 import type { App, ProgramOptions } from "../App.ts"
+import { wrapAddons } from "./Addons.ts"
 import { type Program, programs, runOutside } from "./Current.ts"
+import { guardLateCalls } from "./LateCalls.ts"
 import type { Modules } from "./Modules.ts"
 import { emitEvent, replaceProcess } from "./ProcessGlobals.ts"
 import { refuseIo, refuseRealIo } from "./RealIo.ts"
@@ -27,6 +29,8 @@ const preparedRuns = new WeakMap<object, NodeJS.ProcessEnv>()
 const prepareRun = ({ modules, owner: { parts: { loop } } }: Platform): NodeJS.ProcessEnv => {
   if (!preparedRuns.has(loop)) {
     preparedRuns.set(loop, { ...nodeRealm.process.env, ...process !== nodeRealm.process && process.env })
+    // The microtask runs as soon as the run has put everything back.
+    loop.defer(() => queueMicrotask(guardLateCalls), ...wrapAddons((...undos) => loop.defer(...undos)))
     for (const replace of [replaceProcess, replaceServers, refuseRealIo, () => modules.install()]) {
       loop.defer(...replace())
     }
@@ -62,6 +66,19 @@ const offerError = (program: Program, error: unknown, promise: unknown): boolean
   return emitEvent(program, "uncaughtException", error, origin).length > 0
 }
 
+/** The errors of files that only a loader such as tsx can run. */
+const needsLoader = /MODULE_NOT_FOUND|DIR_IMPORT|UNKNOWN_FILE_EXTENSION|UNSUPPORTED_TYPESCRIPT/
+
+const loaderAdvice = ". Node's own loader runs the program. For path aliases, imports without extensions and all of " +
+  'TypeScript, install tsx, and run the tests with NODE_OPTIONS="--import tsx"'
+
+const reportLoadFailure = ({ owner }: Program, error: unknown): void => {
+  const code = Predicate.hasProperty(error, "code") ? String(error.code) : ""
+  // Node's own errors, such as a missing module, would come again with each restart.
+  if (!/^(ERR_|MODULE_NOT_FOUND|ENOENT)/.test(code)) return
+  owner.reportBug("the program does not load: ", error, needsLoader.test(code) ? loaderAdvice : "")
+}
+
 export const startProgram = async (
   platform: Platform,
   files: ReadonlyArray<string>,
@@ -81,9 +98,7 @@ export const startProgram = async (
   let hasStarted = false
   let loaded: { readonly exports: unknown } | undefined
   const loading = modules.importEntry(program).then((entry) => void (loaded = entry), (error: unknown) => {
-    // Node's own errors, such as a missing module, would come again with each restart.
-    const isOfNode = Predicate.hasProperty(error, "code") && /^(ERR_|MODULE_NOT_FOUND|ENOENT)/.test(String(error.code))
-    if (isOfNode) owner.reportBug("the program does not load: ", error)
+    reportLoadFailure(program, error)
     if (!hasStarted) throw error
     owner.onUncaught(error)
   })

@@ -5,7 +5,7 @@
  * Packages are shared. Their first loading may make timers, draw random numbers or read files, which a replay would not
  * do. So it happens outside of the simulated process, and that run is discarded.
  */
-import { demand, intercept, nodeRealm, type Undo } from "@distkv/simulator/internal/explore"
+import { currentOwner, demand, intercept, nodeRealm, type Undo } from "@distkv/simulator/internal/explore"
 import { Result } from "effect"
 import type { LoadFnOutput, LoadHookSync, Module, ResolveFnOutput, ResolveHookSync } from "node:module"
 import { pathToFileURL } from "node:url"
@@ -83,6 +83,12 @@ const findUnfinished = ({ requireCache }: Program, name: string, parent: NodeJS.
   const file = Result.try((): string => Reflect.get(nodeModule, "_resolveFilename").call(nodeModule, name, parent))
   const module = Result.isSuccess(file) ? requireCache[file.success] : undefined
   return module?.loaded === false ? module : undefined
+}
+
+/** Only the module's code belongs to the process. A loader such as tsx may start a thread that all runs need. */
+const loadOutside = ({ owner }: Program, module: NodeJS.Module, load: () => unknown): unknown => {
+  intercept(module, "_compile", { apply: (...call) => currentOwner.run(owner, () => Reflect.apply(...call)) })
+  return runOutside(load)
 }
 
 /** Loads the copies of one exploration. It reads each ES module once. */
@@ -187,9 +193,9 @@ export class Modules {
         parent?.children.push(unfinished)
         return Reflect.get(nodeModule, "_load")(unfinished.filename)
       }),
-      replaceCall(nodeModule.prototype, "load", ({ owner }, [name], load) => {
-        const file = String(name)
-        if (!isPackage(file)) return load()
+      replaceCall(nodeModule.prototype, "load", (program, [name], load, module) => {
+        const [{ owner }, file] = [program, String(name)]
+        if (!isPackage(file)) return loadOutside(program, module, load)
         if (!knownPackages.has(file)) owner.parts.journal.discard()
         knownPackages.add(file)
         return loadingPackage.run(file, runOutside, load)

@@ -1,10 +1,7 @@
-/**
- * Stops a program before it begins real I/O. That would end after the run, and the program would then continue with the
- * real `open`, `listen` and `process.exit`. It might also reach a real database.
- */
+/** Stops a program before it begins real I/O, which might reach a real database. */
 import type { ServiceProcess, Undo } from "@distkv/simulator/internal/explore"
 import { ChildProcess } from "node:child_process"
-import { promises as files } from "node:fs"
+import { constants, promises as files } from "node:fs"
 import { Socket } from "node:net"
 import { replaceCall } from "./Current.ts"
 
@@ -14,12 +11,21 @@ export const refuseIo = (owner: ServiceProcess, what: string): never => {
   throw new Error(`a simulated process cannot use ${what}`)
 }
 
-const refuseCalls = (holder: object, what: string, names: ReadonlyArray<string>): ReadonlyArray<Undo> =>
-  names.map((name) => replaceCall(holder, name, ({ owner }) => refuseIo(owner, what)))
+/** These complete within a run. */
+const fileReads = ["access", "lstat", "readdir", "readFile", "readlink", "realpath", "stat"]
+
+/** The functions of `node:fs/promises` that may change a file, or never end. */
+export const listFileChanges = (): ReadonlyArray<string> =>
+  Object.keys(files).filter((name) => name !== "constants" && !fileReads.includes(name))
+
+const opensToRead = (name: string, [, flags = "r"]: ReadonlyArray<unknown>): boolean =>
+  name === "open" && (flags === "r" || flags === constants.O_RDONLY)
 
 export const refuseRealIo = (): ReadonlyArray<Undo> => [
-  ...refuseCalls(files, "a file", Object.keys(files).filter((name) => name !== "constants")),
-  ...refuseCalls(Socket.prototype, "a socket", ["connect"]),
-  ...refuseCalls(ChildProcess.prototype, "a child process", ["spawn"]),
-  ...refuseCalls(process.getBuiltinModule("node:dns").promises, "a DNS lookup", ["lookup"])
+  ...listFileChanges().map((name) =>
+    replaceCall(files, name, ({ owner }, args, call) => opensToRead(name, args) ? call() : refuseIo(owner, "a file"))
+  ),
+  replaceCall(Socket.prototype, "connect", ({ owner }) => refuseIo(owner, "a socket")),
+  replaceCall(ChildProcess.prototype, "spawn", ({ owner }) => refuseIo(owner, "a child process")),
+  replaceCall(process.getBuiltinModule("node:dns").promises, "lookup", ({ owner }) => refuseIo(owner, "a DNS lookup"))
 ]

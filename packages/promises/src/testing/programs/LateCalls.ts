@@ -1,0 +1,40 @@
+/**
+ * Keeps a program from the real store, ports and process after its run.
+ *
+ * Its code can continue at any later time, for example when a shared package resolves a Promise. It then still has the
+ * async context of its simulated process. So these guards stay for good, and all other code passes through them.
+ */
+import { intercept, nodeRealm, redefine, syncImports } from "@distkv/simulator/internal/explore"
+import { ChildProcess } from "node:child_process"
+import { promises as files } from "node:fs"
+import { Server, Socket } from "node:net"
+import { simulatedStoreKey } from "../../starting/Simulated.ts"
+import { findProgram, replaceCall } from "./Current.ts"
+import { listFileChanges } from "./RealIo.ts"
+
+/** An error would reach the test's process, since no run is there to take it. */
+const waitForever = (): Promise<never> => new Promise(() => {})
+
+let isGuarded = false
+
+/** Call it between runs, since the end of a run puts back what it has found. */
+export const guardLateCalls = (): void => {
+  if (isGuarded) return
+  isGuarded = true
+  const { process: nodeProcess } = nodeRealm
+  // Another copy of this package may have a guard too.
+  const other = Object.getOwnPropertyDescriptor(nodeProcess, simulatedStoreKey)
+  redefine(nodeProcess, simulatedStoreKey, { get: () => findProgram() === undefined ? other?.get?.() : waitForever })
+  replaceCall(Server.prototype, "listen", (_program, _args, _call, server) => server)
+  replaceCall(Socket.prototype, "connect", (_program, _args, _call, socket) =>
+    Object.assign(socket, { connecting: true }))
+  replaceCall(ChildProcess.prototype, "spawn", () => 0)
+  for (const name of ["exit", "abort", "kill"]) replaceCall(nodeProcess, name, () => {})
+  for (const name of listFileChanges()) replaceCall(files, name, waitForever)
+  intercept(nodeRealm, "fetch", {
+    apply: (real, self, args) => findProgram() === undefined ? Reflect.apply(real, self, args) : waitForever(),
+    // A run tells Node's own `fetch` from a test's fake by its source.
+    get: (real, key) => key === "toString" ? () => String(real) : Reflect.get(real, key)
+  })
+  syncImports()
+}

@@ -128,6 +128,22 @@ it("tries a crash after each write without later calls", async () => {
   expect(lastWrites).toEqual(new Set("abcd"))
 })
 
+it.each([1, 2, 3])("tries that crash after a range delete that has found keys, with the seed %i", async (seed) => {
+  const readCount = async (kv: Pick<DistKv, "get">): Promise<number> => Number((await kv.get("count"))?.text() ?? 0)
+  const failure = await catchFailure(explore(() => ({
+    service: (kv) => kv,
+    actions: {
+      add: (kv, n) => kv.txn({ then: [Op.set(`cart/${n}`, ""), Op.increment("count")] }),
+      count: readCount,
+      // It leaves nothing to clear in a run that calls the actions in turn.
+      order: (kv) => kv.txn({ then: [Op.deleteRange({ prefix: "cart/" }), Op.set("count", "0")] }),
+      clear: (kv) => kv.deleteRange({ prefix: "cart/" }).then(() => kv.set("count", "0"))
+    },
+    verify: async (kv) => await readCount(kv) <= (await kv.list({ prefix: "cart/" })).entries.length
+  }), { seed, nodes: 1, settleMs: 0, recovery: false, reportDir: false }))
+  expect(failure.reason).toBe("verify")
+})
+
 it("names a store that the nodes share", async () => {
   let shared: DistKv
   const test = { service: (kv: DistKv) => shared = kv, actions: { act: () => shared.get("a") } }

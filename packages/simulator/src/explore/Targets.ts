@@ -62,8 +62,8 @@ const listBlows = (when: Moment): ReadonlyArray<Blow | undefined> => {
 }
 
 /** The fault that is tried once at a place without later calls: work stays half done, or a read fails. */
-const findFinalBlow = (when: Moment): Blow | undefined => {
-  if (writes.some((name) => when === `after ${name}`)) return { fault: "crash", ms: 2000 }
+const findFinalBlow = ({ isVoid, when }: PassedMoment): Blow | undefined => {
+  if (isVoid !== true && writes.some((name) => when === `after ${name}`)) return { fault: "crash", ms: 2000 }
   return /^before (get|list)/.test(when) ? { fault: "isolate", ms: pastTimeoutMs } : undefined
 }
 
@@ -114,7 +114,8 @@ export class Targets {
       if (other !== undefined || depth > 2) continue
       // A job or a watch may run during a call without being a part of it.
       const owner = /job|watch|lead/.test(moment.when) ? undefined : caller
-      const place = `${owner?.action} ${moment.when} ${toPattern(moment.subject)}`
+      // A crash does no harm after a delete that found nothing, so that must not use up the faults of one that did.
+      const place = `${owner?.action} ${moment.when} ${toPattern(moment.subject)} ${moment.isVoid === true}`
       const visit = `${owner?.n} ${place}`
       rounds.set(visit, owner === undefined ? 1 : Math.min(maxRounds, (rounds.get(visit) ?? 0) + 1))
       const key = `${place} ${rounds.get(visit)}`
@@ -154,7 +155,7 @@ export class Targets {
     if (known === undefined ? this.#targets.size < maxTargets : depth < known.depth) {
       const first = route()
       this.#targets.set(key, { routes: [first], depth, weight, tries: 0 })
-      const blow = findFinalBlow(first.moment.when)
+      const blow = findFinalBlow(first.moment)
       if (blow !== undefined && (depth === 0 || blow.fault === "crash")) this.#finalAims.push({ route: first, blow })
     } else if (known?.depth === depth) {
       const { routes } = known

@@ -10,6 +10,8 @@ export interface CallText<A> {
   readonly subject: string
   readonly text: string
   readonly showResult?: (result: A) => string
+  /** True if this result of a write says that it has changed nothing. */
+  readonly isVoid?: (result: A) => boolean
 }
 
 /** The keys that queues, schedules and locks keep for themselves. Other keys below `queue/` may be the user's. */
@@ -57,7 +59,8 @@ const describeTxn = (show: ShowStored) => (txn: Txn): CallText<{ readonly succee
     activity: "txn",
     subject: ops[0][0],
     text: `txn: ${ops.map(([, text]) => text).join(", ")}`,
-    showResult: ({ succeeded }) => succeeded ? "ok" : guardFailed
+    showResult: ({ succeeded }) => succeeded ? "ok" : guardFailed,
+    isVoid: ({ succeeded }) => !succeeded && !txn.else?.length
   }
 }
 
@@ -68,6 +71,10 @@ const describe = <A>(
   showResult: (result: A) => string = () => "ok"
 ): CallText<A> | null =>
   isBookkeeping(subject) ? null : { activity, subject, text: `${activity} ${subject}${rest}`, showResult }
+
+const describeDelete = <A extends { readonly deleted: boolean | number }>(
+  text: CallText<A> | null
+): CallText<A> | null => text && { ...text, isVoid: ({ deleted }) => !deleted }
 
 type Service = DistKv["Service"]
 type Described = Extract<Activity, Exclude<keyof Service, "watch">>
@@ -91,8 +98,8 @@ export const makeCallTexts = (show: ShowStored): CallTexts => ({
   list: (range) => describe("list", nameRange(range), "", ({ entries }) => showValue(entries.map(({ key }) => key))),
   set: (key, value, options) => describe("set", key, ` = ${show(key, value)}${showOptions(options)}`),
   setMany: (entries) => describe("setMany", entries.map(([key, value]) => `${key} = ${show(key, value)}`).join(", ")),
-  delete: (key, options) => describe("delete", key, showOptions(options)),
-  deleteRange: (range) => describe("deleteRange", nameRange(range)),
+  delete: (key, options) => describeDelete(describe("delete", key, showOptions(options))),
+  deleteRange: (range) => describeDelete(describe("deleteRange", nameRange(range))),
   modify: (key) => describe("modify", key),
   txn: describeTxn(show),
   lock: (name) => describe("lock", name),

@@ -6,7 +6,13 @@ import type { Moment } from "../explore/Contract.ts"
 import type { SimCluster } from "../world/SimCluster.ts"
 import type { SimHost } from "../world/SimHost.ts"
 
-export interface PassedMoment {
+/** What the search should know about a moment beyond its name and its subject. */
+export interface Traits {
+  /** True after a write that has changed nothing, such as a delete that found no key. */
+  readonly isVoid?: boolean
+}
+
+export interface PassedMoment extends Traits {
   readonly at: number
   readonly node: string
   readonly when: Moment
@@ -70,8 +76,8 @@ export class Moments<App = never> {
   }
 
   /** Returns true if a fault strikes as soon as the current task has ended. */
-  note({ label: node, world }: SimHost, when: Moment, subject: string): boolean {
-    this.passed.push({ at: world.now, node, when, subject })
+  note({ label: node, world }: SimHost, when: Moment, subject: string, traits?: Traits): boolean {
+    this.passed.push({ at: world.now, node, when, subject, ...traits })
     let strikes = false
     for (const trigger of this.triggers) {
       if (trigger.when !== when || (trigger.node ?? node) !== node || --trigger.left > 0) continue
@@ -86,10 +92,10 @@ export class Moments<App = never> {
   }
 
   /** Like `note`, and waits for the fault. After a freeze, the fiber goes on before the node has noticed anything. */
-  pass(host: SimHost, when: Moment, subject: string): Effect.Effect<void> {
+  pass(host: SimHost, when: Moment, subject: string, traits?: Traits): Effect.Effect<void> {
     const { world } = host
     return Effect.suspend(() =>
-      this.note(host, when, subject)
+      this.note(host, when, subject, traits)
         ? Effect.callback<void>((resume) => void world.after(0, () => world.schedule(host, () => resume(Effect.void))))
         : Effect.void
     )

@@ -58,11 +58,10 @@ type Service = DistKv["Service"]
 const observe = <A, E, R>(
   { host, moments, tell }: Observer,
   kind: "store" | "work",
-  { activity, showResult, subject, text }: CallText<A>,
+  { activity, isVoid, showResult, subject, text }: CallText<A>,
   effect: Effect.Effect<A, E, R>
 ): Effect.Effect<A, E, R> => {
   const before = moments.pass(host, `before ${activity}`, subject)
-  const after = moments.pass(host, `after ${activity}`, subject)
   const told = Effect.withFiber((fiber) => {
     if (writes.includes(activity)) moments.note(host, `during ${activity}`, subject)
     const end = fiber.getRef(TransactionPart)?.(text) ?? tell(kind, text)
@@ -71,7 +70,8 @@ const observe = <A, E, R>(
       const remark = writes.includes(activity) && Exit.hasInterrupts(exit) ? ", but may still be applied" : ""
       if (Exit.isSuccess(exit)) end(showResult?.(exit.value) ?? "done", true)
       else end(describeBriefly(exit.cause).replace(/^KeyNotFound$/, "nothing") + remark, false)
-      return Exit.hasInterrupts(exit) ? Effect.void : after
+      const traits = { isVoid: Exit.isSuccess(exit) && isVoid?.(exit.value) === true }
+      return Exit.hasInterrupts(exit) ? Effect.void : moments.pass(host, `after ${activity}`, subject, traits)
     })
   })
   return kind === "work" ? told : Effect.andThen(before, told)

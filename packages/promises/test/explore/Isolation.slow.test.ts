@@ -64,7 +64,10 @@ it("ends a thread with its process, and warns that it is not isolated", async ()
     endedEarly = [...terminate.mock.contexts]
   }
   const steps = play(call(100), { at: 200, node: "n2", fault: "crash", ms: 100 }, call())
-  const { warnings } = await explore(() => ({ service: program<{ act: () => Worker }>(entry), actions: { act } }), steps)
+  const { warnings } = await explore(
+    () => ({ service: program<{ act: () => Worker }>(entry), actions: { act } }),
+    steps
+  )
   expect(endedEarly.includes(workers.at(-2))).toBe(true)
   expect(endedEarly.includes(workers.at(-1))).toBe(false)
   await vi.waitFor(() => expect(workers.map(({ threadId }) => threadId)).toEqual(workers.map(() => -1)), 60_000)

@@ -7,13 +7,7 @@ import { setImmediate as nextTurn, setTimeout as sleep } from "node:timers/promi
 import { queryObjects } from "node:v8"
 import { expect, it, onTestFinished, vi } from "vitest"
 import { open } from "../../src/index.ts"
-import {
-  type App,
-  explore,
-  program,
-  type ProgramOptions,
-  type Step
-} from "../../src/testing/index.ts"
+import { type App, explore, program, type ProgramOptions, type Step } from "../../src/testing/index.ts"
 import { call, catchFailure, play } from "./Exploring.ts"
 import { type Act, callExport, collect, getText, makeProject } from "./Programs.ts"
 

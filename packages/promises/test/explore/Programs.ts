@@ -17,23 +17,23 @@ export const makeProject = (...packages: ReadonlyArray<string>) => {
   }
   afterAll(() => rmSync(root, { recursive: true }))
 
-/** Returns the path of the first file. */
-const write = (files: Readonly<Record<string, string>>): string => {
-  const folder = mkdtempSync(join(root, "app-"))
-  for (const [name, text] of Object.entries(files)) {
-    mkdirSync(dirname(join(folder, name)), { recursive: true })
-    writeFileSync(join(folder, name), text)
+  /** Returns the path of the first file. */
+  const write = (files: Readonly<Record<string, string>>): string => {
+    const folder = mkdtempSync(join(root, "app-"))
+    for (const [name, text] of Object.entries(files)) {
+      mkdirSync(dirname(join(folder, name)), { recursive: true })
+      writeFileSync(join(folder, name), text)
+    }
+    return join(folder, Object.keys(files)[0]!)
   }
-  return join(folder, Object.keys(files)[0]!)
-}
 
-const dataDir = join(root, "data")
-const opening = `import { open } from "@distkv/promises"\nconst kv = await open(${JSON.stringify({ dataDir })})\n`
+  const dataDir = join(root, "data")
+  const opening = `import { open } from "@distkv/promises"\nconst kv = await open(${JSON.stringify({ dataDir })})\n`
 
-const writeModule = (code: string): string => write({ "app.mjs": opening + code })
+  const writeModule = (code: string): string => write({ "app.mjs": opening + code })
 
-const writeServer = (handler: string, rest: string = ""): string =>
-  writeModule(`import { createServer } from "node:http"
+  const writeServer = (handler: string, rest: string = ""): string =>
+    writeModule(`import { createServer } from "node:http"
     const server = createServer(async (req, res) => { ${handler} }).listen(3000, "127.0.0.1")\n${rest}`)
 
   return { root, dataDir, opening, write, writeModule, writeServer }

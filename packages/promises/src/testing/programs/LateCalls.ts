@@ -9,11 +9,20 @@ import { ChildProcess } from "node:child_process"
 import { promises as files } from "node:fs"
 import { Server, Socket } from "node:net"
 import { simulatedStoreKey } from "../../starting/Simulated.ts"
-import { findProgram, replaceCall } from "./Current.ts"
+import { findProgram } from "./Current.ts"
 import { listFileChanges } from "./RealIo.ts"
 
 /** An error would reach the test's process, since no run is there to take it. */
 const waitForever = (): Promise<never> => new Promise(() => {})
+
+const isLate = (): boolean => findProgram()?.owner.isOver === true
+
+const guard = (holder: object, name: string, instead: (self: object) => unknown): void =>
+  void intercept(holder, name, {
+    apply: (real, self, args) => isLate() ? instead(self) : Reflect.apply(real, self, args),
+    // A run tells Node's own `fetch` from a test's fake by its source.
+    get: (real, key) => key === "toString" ? () => String(real) : Reflect.get(real, key)
+  })
 
 let isGuarded = false
 
@@ -24,17 +33,12 @@ export const guardLateCalls = (): void => {
   const { process: nodeProcess } = nodeRealm
   // Another copy of this package may have a guard too.
   const other = Object.getOwnPropertyDescriptor(nodeProcess, simulatedStoreKey)
-  redefine(nodeProcess, simulatedStoreKey, { get: () => findProgram() === undefined ? other?.get?.() : waitForever })
-  replaceCall(Server.prototype, "listen", (_program, _args, _call, server) => server)
-  replaceCall(Socket.prototype, "connect", (_program, _args, _call, socket) =>
-    Object.assign(socket, { connecting: true }))
-  replaceCall(ChildProcess.prototype, "spawn", () => 0)
-  for (const name of ["exit", "abort", "kill"]) replaceCall(nodeProcess, name, () => {})
-  for (const name of listFileChanges()) replaceCall(files, name, waitForever)
-  intercept(nodeRealm, "fetch", {
-    apply: (real, self, args) => findProgram() === undefined ? Reflect.apply(real, self, args) : waitForever(),
-    // A run tells Node's own `fetch` from a test's fake by its source.
-    get: (real, key) => key === "toString" ? () => String(real) : Reflect.get(real, key)
-  })
+  redefine(nodeProcess, simulatedStoreKey, { get: () => isLate() ? waitForever : other?.get?.() })
+  guard(Server.prototype, "listen", (server) => server)
+  guard(Socket.prototype, "connect", (socket) => Object.assign(socket, { connecting: true }))
+  guard(ChildProcess.prototype, "spawn", () => 0)
+  for (const name of ["exit", "abort", "kill"]) guard(nodeProcess, name, () => {})
+  for (const name of listFileChanges()) guard(files, name, waitForever)
+  guard(nodeRealm, "fetch", waitForever)
   syncImports()
 }

@@ -13,7 +13,7 @@ import { root } from "../published.mjs"
 import { collectLicences } from "./licences.mjs"
 import { checkNode, neededNode } from "./nodeVersion.mjs"
 import { exportPlainly } from "./plainExports.mjs"
-import { luaFile, redisThread } from "./redis.mjs"
+import { embeddedLua, luaFile, redisThread } from "./redis.mjs"
 import { realGlobals, standIns } from "./standIns.mjs"
 import { nameNativeFolders } from "./tracing.mjs"
 
@@ -112,6 +112,8 @@ export const bundlePromises = async (directory) => {
   const { output } = await build({
     ...withInput({ ...input, index: join(sources, "index.ts"), NodeThreadMain: threadMain, registering, testing }, [
       dashboard,
+      // `explore` runs the Redis engine without its thread.
+      embeddedLua,
       replaceModule(/[\\/]EmbeddedEntry\.ts$/, text),
       {
         name: "parts",

@@ -29,16 +29,18 @@ export const replace = (id, makeCode) => ({
   }
 })
 
+export const embeddedLua = replace(/[\\/]LuaBinary\.ts$/, () => {
+  const packed = gzipSync(readFileSync(luaFile)).toString("base64")
+  return `import { gunzipSync } from "node:zlib"
+export const readLuaBinary = () => gunzipSync(Buffer.from("${packed}", "base64"))`
+})
+
 /** @param {"hidden" | false} sourcemap */
 const bundleThread = async (sourcemap) => {
-  const lua = `import { gunzipSync } from "node:zlib"
-export const readLuaBinary = () => gunzipSync(Buffer.from("${
-    gzipSync(readFileSync(luaFile)).toString("base64")
-  }", "base64"))`
   const { output: [chunk] } = await build({
     input: join(sources, "execution", "RedisThreadMain.ts"),
     platform: "node",
-    plugins: [replace(/[\\/]LuaBinary\.ts$/, () => lua)],
+    plugins: [embeddedLua],
     transform: { target: `node${neededNode}` },
     write: false,
     output: {

@@ -68,7 +68,8 @@ const redisOrder = [
   "execution",
   "replication",
   "RedisReplica",
-  "internal"
+  "internal",
+  "testing"
 ]
 
 const serverOrder = [
@@ -182,6 +183,7 @@ export const arrows = {
     "@distkv/core/internal/contract",
     "@distkv/client",
     "@distkv/client/internal",
+    "@distkv/redis/internal/testing",
     "@distkv/server",
     "@distkv/server/internal",
     "@distkv/transport-ssh"
@@ -236,6 +238,7 @@ export const entryPoints = [
   "@distkv/promises/testing",
   ...exploration,
   "@distkv/redis/internal",
+  "@distkv/redis/internal/testing",
   "@distkv/transport-ssh",
   "@distkv/transport-ssh/internal",
   "@distkv/transport-ssh/settings",

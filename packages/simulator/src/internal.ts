@@ -32,6 +32,7 @@ export { clustersOf, ReplicaWorld, type ReplicaWorldOptions, T } from "./replica
 export { replaceOldest, simulateReplacements } from "./replicas/Rolling.ts"
 export { simulateReplicas } from "./replicas/Storm.ts"
 export { Writer } from "./replicas/Writer.ts"
+export { MemberLanes } from "./service/MemberLanes.ts"
 export {
   clockRates,
   drawPlan,

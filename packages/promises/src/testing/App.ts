@@ -7,6 +7,11 @@ export interface ProgramOptions {
   readonly env?: Readonly<Record<string, string | undefined>> | undefined
   /** Stands in for the program's `fetch`. Without it, an outgoing request fails the exploration. */
   readonly fetch?: ((input: string | URL | Request, init?: RequestInit) => Response | PromiseLike<Response>) | undefined
+  /**
+   * Lets each node serve the Redis protocol to its program, at `REDIS_URL`, `kv.redisUrl` and port 6379 of any host.
+   * Default: false.
+   */
+  readonly redis?: boolean | undefined
 }
 
 /** A program that runs on one simulated node. */

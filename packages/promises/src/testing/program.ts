@@ -33,18 +33,19 @@ export const program = <Module = Record<string, unknown>>(
     "registerHooks" in nodeModule,
     `program needs module.registerHooks, which Node ${process.version} lacks: use Node 24`
   )
-  checkNames("the options of program", options, ["env", "fetch"])
-  const { env = {}, fetch } = options
+  checkNames("the options of program", options, ["env", "fetch", "redis"])
+  const { env = {}, fetch, redis = false } = options
   demand(
     Predicate.isObject(env) && Object.values(env).every((value) => value === undefined || typeof value === "string"),
     'env must be an object of strings, such as { PORT: "3000" }'
   )
   demand(fetch === undefined || typeof fetch === "function", "fetch must be a function that returns a Response")
+  demand(typeof redis === "boolean", "redis must be true or false")
   const files = [entry].flat().map(findFile)
   demand(files.length > 0, "program needs at least one file")
   return (kv) => {
     const start = programStarters.get(kv)
     demand(programStarters.delete(kv), 'a program is the one service of an explore from "distkv/promises/testing"')
-    return start!(files, { env, fetch }) as Promise<App<Module>>
+    return start!(files, { env, fetch, redis }) as Promise<App<Module>>
   }
 }

@@ -49,8 +49,11 @@ export type Activity =
   | "lead"
   | "job"
 
-/** A moment in a service's work. `during` is for writes: the write has left its node, and has no answer yet. */
-export type Moment = `${"before" | "during" | "after"} ${Activity}` | "after note"
+/**
+ * A moment in a service's work, or of a Redis command in capitals, such as `"after SETNX"`. `during` is for writes and
+ * commands: it has left its node, and has no answer yet.
+ */
+export type Moment = `${"before" | "during" | "after"} ${Activity | Uppercase<string>}` | "after note"
 
 /** A call of an action. If its node is down or frozen, it waits. */
 export interface CallStep {

@@ -14,8 +14,12 @@ import type { Api } from "./Test.ts"
 
 export { checkNames, demand } from "../service/Arguments.ts"
 export { findDecodeFailures, isOutage, isProgrammingError } from "../service/Errors.ts"
+export type { Traits } from "../service/Moments.ts"
+export type { Expiry } from "../service/Settling.ts"
+export { showValue, toLine } from "../service/Texts.ts"
 export { adoptPromise, type Computation } from "./Computations.ts"
 export { currentOwner, intercept, nodeRealm, realms, redefine, syncImports, type Undo } from "./Globals.ts"
+export type { Happening } from "./Journal.ts"
 export type { ServiceProcess } from "./ServiceProcess.ts"
 export type { Api }
 

@@ -3,6 +3,7 @@ import { Predicate } from "effect"
 import { randomInt } from "node:crypto"
 import { checkChoice, checkCount, checkNames, demand } from "../service/Arguments.ts"
 import { faultTexts } from "../service/Faults.ts"
+import { isOfCommand } from "../service/Moments.ts"
 import { activities, writes } from "../service/Observation.ts"
 import type { ExploreOptions, Fault, Step } from "./Contract.ts"
 
@@ -35,7 +36,7 @@ const checkStep = (step: Step, index: number, nodes: ReadonlyArray<string>): Ste
   checkChoice(`in ${what}, the fault`, step.fault, Object.keys(faultTexts))
   checkCount(`${what}.ms`, step.ms, 0, longestMs)
   checkCount(`${what}.nth`, step.nth ?? 1, 1)
-  if (step.when !== undefined || step.nth !== undefined) {
+  if ((step.when !== undefined || step.nth !== undefined) && !isOfCommand(String(step.when))) {
     checkChoice(`in ${what}, the moment`, step.when, [
       ...activities.flatMap((name) => [`before ${name}`, `after ${name}`]),
       ...writes.map((name) => `during ${name}`),

@@ -1,9 +1,10 @@
 /** Plays one list of steps on a new cluster, waits for their aftermath, and checks the result. */
-import { Cause, Exit } from "effect"
+import { Cause, Effect, Exit } from "effect"
 import { checkChoice } from "../service/Arguments.ts"
 import { describeBriefly } from "../service/Errors.ts"
 import { Faults, faultTexts } from "../service/Faults.ts"
-import { Moments } from "../service/Moments.ts"
+import { MemberLanes } from "../service/MemberLanes.ts"
+import { linkMs, Moments } from "../service/Moments.ts"
 import type { RunningJob } from "../service/Observation.ts"
 import { awaitSettled, type Expiry, listExpiries, patienceMs } from "../service/Settling.ts"
 import { makeShowStored, readStatus, showSeconds, type ShowStored, showValue } from "../service/Texts.ts"
@@ -56,6 +57,7 @@ class Run implements ProcessParts, ProbedRun {
   readonly #settleMs: number
   readonly #limitMs: number
   #random: Prng
+  #lanes: MemberLanes | undefined
   #lastExit = ""
   #faultsEndAt = 0
 
@@ -83,6 +85,13 @@ class Run implements ProcessParts, ProbedRun {
   }
 
   readonly drawRandom = (): Prng => this.#random
+
+  openLanes(): MemberLanes {
+    return this.#lanes ??= new MemberLanes(this.#cluster, {
+      delayFrame: (_, from, to) => linkMs + this.#faults.readDelayMs(from, to),
+      delayClose: () => linkMs
+    })
+  }
 
   onExit(node: string, why: string): void {
     this.#lastExit = why
@@ -123,7 +132,9 @@ class Run implements ProcessParts, ProbedRun {
   }
 
   async listExpiries(): Promise<ReadonlyArray<Expiry>> {
-    const fiber = this.#cluster.node(this.#cluster.leader() ?? "n1").fork(listExpiries)
+    const { node, server } = this.findProcess(this.#cluster.leader() ?? "n1")
+    const lists = Effect.all([listExpiries, server?.listExpiries ?? Effect.succeed([])])
+    const fiber = node.fork(Effect.map(lists, (both) => both.flat()))
     await this.advance(patienceMs, () => fiber?.pollUnsafe() !== undefined)
     const exit = fiber?.pollUnsafe()
     // The node's process may exit meanwhile. A TTL that is unknown can then be as long as any other wait.
@@ -255,7 +266,8 @@ class Run implements ProcessParts, ProbedRun {
     await this.advance(this.#settleMs)
     if (this.journal.finding !== null) return
     const since = cluster.now
-    const fiber = cluster.node(cluster.leader() ?? "n1").fork(awaitSettled(this.jobs))
+    const { node, server } = this.findProcess(cluster.leader() ?? "n1")
+    const fiber = node.fork(awaitSettled(this.jobs, server?.hasDueJobs))
     await this.advance(patienceMs, () => fiber?.pollUnsafe() !== undefined)
     const job = [...this.jobs].find((one) => !one.host.isDead && one.since <= since)
     if (job !== undefined) this.#failAsStuck(job.host.label, job.text)

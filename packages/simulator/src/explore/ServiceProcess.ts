@@ -3,8 +3,10 @@ import { awaitReady, DistKv } from "@distkv/core"
 import { SlipObserver } from "@distkv/core/internal/simulator"
 import { Cause, Context, Effect, Exit, type Fiber, Random, Scheduler, Scope } from "effect"
 import { describeBriefly, describeError, findBugs, findDecodeFailures, isOutage } from "../service/Errors.ts"
+import type { MemberLanes } from "../service/MemberLanes.ts"
 import type { Moments } from "../service/Moments.ts"
 import { makeObservedContext, type RunningJob } from "../service/Observation.ts"
+import type { Expiry } from "../service/Settling.ts"
 import type { ShowStored } from "../service/Texts.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimHost } from "../world/SimHost.ts"
@@ -25,8 +27,19 @@ export interface ProcessParts {
   readonly showStored: ShowStored
   /** Describes each use of a store by another process than its own. */
   readonly sharedStores: Set<string>
+  /** The lanes between the nodes. The first call makes them. */
+  readonly openLanes: () => MemberLanes
   /** The process ends by itself, and its platform starts another. */
   readonly onExit: (node: string, why: string) => void
+}
+
+/** A server that a program has added to its node, such as that of the Redis protocol. Its Effects run on that node. */
+export interface NodeServer {
+  /** Runs after the service has ended, and before its node closes. */
+  readonly close: Effect.Effect<void>
+  /** True while a queue in its data has a job that runs, or that a worker will take. */
+  readonly hasDueJobs: Effect.Effect<boolean>
+  readonly listExpiries: Effect.Effect<ReadonlyArray<Expiry>>
 }
 
 /** A platform kills a process that takes longer to stop. */
@@ -41,10 +54,12 @@ export const endlessLoop: Finding = {
   place: "loop"
 }
 
-export const toIoFinding = (what: string): Finding => {
-  const message = `the service uses real I/O (${what}), which cannot be simulated: pass it a fake instead. ` +
-    "Timers, crypto, zlib, reads of files and synchronous file calls work. With program(url, { fetch }), open, connect and listen " +
-    "work too, and outgoing requests get your fake."
+const ioAdvice = "which cannot be simulated: pass it a fake instead. Timers, crypto, zlib, reads of files and " +
+  "synchronous file calls work. With program(url, { fetch, redis: true }), so do open, connect, listen and Redis " +
+  "clients without TLS, and outgoing requests get your fake. WebSockets and other sockets stay outside."
+
+export const toIoFinding = (what: string, advice: string = ioAdvice): Finding => {
+  const message = `the service uses real I/O (${what}), ${advice}`
   return { reason: "io", message, place: "", cause: new Error("the real I/O began here") }
 }
 
@@ -56,7 +71,9 @@ export class ServiceProcess implements Owner {
   /** The number of earlier processes on its node. */
   readonly restarts: number
   readonly parts: ProcessParts
+  readonly node: SimNode
   isProgram: boolean = false
+  server: NodeServer | undefined
   /** Offers an error to a program's own listeners for uncaught ones. True if there are any. */
   catchError: ((error: unknown, promise: unknown) => boolean) | undefined
   #state: "starting" | "serving" | "stopping" | "over" = "starting"
@@ -64,7 +81,6 @@ export class ServiceProcess implements Owner {
   /** The number of faults that block it, and the tasks that wait for their end. */
   #blocks = 0
   readonly #blocked: Array<() => void> = []
-  readonly #node: SimNode
   readonly #scope = Scope.makeUnsafe()
   readonly #context: Context.Context<DistKv>
 
@@ -74,7 +90,7 @@ export class ServiceProcess implements Owner {
     this.drawRandom = drawRandom
     this.parts = parts
     this.restarts = restarts
-    this.#node = node
+    this.node = node
     const observed = makeObservedContext({
       host,
       moments,
@@ -122,7 +138,7 @@ export class ServiceProcess implements Owner {
   }
 
   begin(kind: Happening["kind"], text: string | (() => string)): Happening {
-    const happening = this.parts.journal.begin(kind, this.#node.id, text)
+    const happening = this.parts.journal.begin(kind, this.node.id, text)
     this.open.add(happening)
     return happening
   }
@@ -135,7 +151,7 @@ export class ServiceProcess implements Owner {
   start(service: unknown, onServing: () => void): void {
     const start = Effect.andThen(
       awaitReady(),
-      Scope.provide(this.parts.api.start("service", service, this.#node.id), this.#scope)
+      Scope.provide(this.parts.api.start("service", service, this.node.id), this.#scope)
     )
     this.#fork(start).addObserver((exit) => {
       if (this.#state !== "starting") return
@@ -151,7 +167,7 @@ export class ServiceProcess implements Owner {
   /** Runs the test's `setup` in place of a service, and ends with it. */
   setUp(setup: unknown): void {
     const { api, journal } = this.parts
-    this.#fork(Effect.scoped(api.start("setup", setup, this.#node.id))).addObserver((exit) => {
+    this.#fork(Effect.scoped(api.start("setup", setup, this.node.id))).addObserver((exit) => {
       if (Exit.isFailure(exit)) journal.fail(null, toFinding("defect", "setup has failed: ", Cause.squash(exit.cause)))
       this.halt()
     })
@@ -168,7 +184,7 @@ export class ServiceProcess implements Owner {
     if (this.#state === "stopping" || this.isOver) return
     const { host } = this
     this.#state = "stopping"
-    host.world.after(gracePeriodMs, () => host.isDead || this.#node.crash())
+    host.world.after(gracePeriodMs, () => host.isDead || this.node.crash())
     this.#fork(Scope.close(this.#scope, Exit.void)).addObserver(() => this.exit("it has shut down"))
   }
 
@@ -183,11 +199,11 @@ export class ServiceProcess implements Owner {
     if (this.isOver) return
     if (this.#listBugs(Cause.die(error)).length === 0 && this.catchError?.(error, promise) === true) return
     if (isOutage(error)) this.#exit(`nothing has caught ${describeBriefly(Cause.fail(error))}`)
-    else this.parts.journal.fail(this.#node.id, toFinding("defect", "nothing has caught ", error))
+    else this.parts.journal.fail(this.node.id, toFinding("defect", "nothing has caught ", error))
   }
 
-  onRealIo(what: string): void {
-    this.parts.journal.fail(this.#node.id, toIoFinding(what))
+  onRealIo(what: string, advice?: string): void {
+    this.parts.journal.fail(this.node.id, toIoFinding(what, advice))
   }
 
   /** Ends the process at its own wish. That completes a graceful shutdown, and is like a crash otherwise. */
@@ -195,12 +211,15 @@ export class ServiceProcess implements Owner {
     if (this.isOver) return
     if (this.#state !== "stopping") return this.#exit(why)
     this.halt()
-    this.host.after(0, () => this.#node.close())
+    const close = (): void => void this.host.after(0, () => this.node.close())
+    const { server } = this
+    if (server === undefined) close()
+    else this.host.after(0, () => this.node.fork(Effect.andThen(server.close, Effect.sync(close))))
   }
 
   reportBug(prefix: string, error: unknown, advice: string = ""): void {
     const finding = toFinding("defect", prefix, error)
-    this.parts.journal.fail(this.#node.id, { ...finding, message: finding.message + advice })
+    this.parts.journal.fail(this.node.id, { ...finding, message: finding.message + advice })
   }
 
   #listBugs(cause: Cause.Cause<unknown>): ReadonlyArray<unknown> {
@@ -225,7 +244,7 @@ export class ServiceProcess implements Owner {
 
   #exit(why: string): void {
     this.halt()
-    this.host.after(0, () => this.parts.onExit(this.#node.id, why))
+    this.host.after(0, () => this.parts.onExit(this.node.id, why))
   }
 
   #fork<A, E>(effect: Effect.Effect<A, E, DistKv>): Fiber.Fiber<A, E> {

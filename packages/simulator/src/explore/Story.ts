@@ -45,7 +45,7 @@ const rankLines = (lines: ReadonlyArray<Line>): ReadonlyArray<number> => {
     const isRepeated = seen.has(`${node} ${line.text}`)
     seen.add(`${node} ${line.text}`)
     const distance = Math.min(...anchors.map((anchor) => Math.abs(anchor - i)))
-    const isWrite = kind === "store" && !/^(get|list|watch)/.test(line.text)
+    const isWrite = kind === "store" && !/^(get|list|watch|[HM]?GET|EXISTS)/.test(line.text)
     const isMinor = isRepeated || kind === "output"
     return kind === "failure" ? -1 : distance * (isMinor ? 10 : 1) / (kind === "note" || isWrite ? 3 : 1)
   })

@@ -61,16 +61,20 @@ const listBlows = (when: Moment): ReadonlyArray<Blow | undefined> => {
   return [crash, block, freeze, undefined, longCut, block]
 }
 
+const isWriting = ({ isWrite, when }: PassedMoment): boolean =>
+  isWrite ?? writes.some((name) => when.endsWith(` ${name}`))
+
 /** The fault that is tried once at a place without later calls: work stays half done, or a read fails. */
-const findFinalBlow = ({ isVoid, when }: PassedMoment): Blow | undefined => {
-  if (isVoid !== true && writes.some((name) => when === `after ${name}`)) return { fault: "crash", ms: 2000 }
+const findFinalBlow = (moment: PassedMoment): Blow | undefined => {
+  const { isVoid, when } = moment
+  if (isVoid !== true && isWriting(moment) && when.startsWith("after")) return { fault: "crash", ms: 2000 }
   return /^before (get|list)/.test(when) ? { fault: "isolate", ms: pastTimeoutMs } : undefined
 }
 
 /** Bugs gather around writes and the outside world. Before an action has done anything, little can go wrong. */
-const weigh = (when: Moment, isFirst: boolean): number => {
-  if (isFirst) return 1
-  const isWrite = writes.some((name) => when.endsWith(` ${name}`))
+const weigh = (moment: PassedMoment, isFirst: boolean): number => {
+  const [{ when }, isWrite] = [moment, isWriting(moment)]
+  if (isFirst || (!isWrite && when.startsWith("during"))) return 1
   return isWrite ? when.startsWith("before") ? 6 : when.startsWith("during") ? 4 : 2 : when.startsWith("after") ? 3 : 2
 }
 
@@ -114,8 +118,9 @@ export class Targets {
       if (other !== undefined || depth > 2) continue
       // A job or a watch may run during a call without being a part of it.
       const owner = /job|watch|lead/.test(moment.when) ? undefined : caller
+      const pattern = moment.pattern ?? toPattern(moment.subject)
       // A crash does no harm after a delete that found nothing, so that must not use up the faults of one that did.
-      const place = `${owner?.action} ${moment.when} ${toPattern(moment.subject)} ${moment.isVoid === true}`
+      const place = `${owner?.action} ${moment.when} ${pattern} ${moment.isVoid === true}`
       const visit = `${owner?.n} ${place}`
       rounds.set(visit, owner === undefined ? 1 : Math.min(maxRounds, (rounds.get(visit) ?? 0) + 1))
       const key = `${place} ${rounds.get(visit)}`
@@ -125,7 +130,7 @@ export class Targets {
         continue
       }
       const route = (): Route => makeRoute(journal, index, steps, owner)
-      const weight = weigh(moment.when, isFirst) / (1 + 3 * depth)
+      const weight = weigh(moment, isFirst) / (1 + 3 * depth)
       found.set(key, { depth, weight, count: known?.count ?? 1, route })
     }
     for (const [key, { route, ...place }] of found) this.#add(key, place, route)

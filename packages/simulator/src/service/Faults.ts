@@ -65,6 +65,11 @@ export class Faults<App = never> {
     if (!this.#has("crashAll") && !this.#has("crash", node.id) && !this.#has("restart", node.id)) node.start()
   }
 
+  /** The time that faults add to a message between two nodes. */
+  readDelayMs(from: string, to: string): number {
+    return this.#has("slow", from, to) ? slowLinkMs : 0
+  }
+
   #has(kind: Fault, ...ids: ReadonlyArray<string>): boolean {
     return [...this.active].some(({ fault, node }) => fault === kind && (ids.length === 0 || ids.includes(node)))
   }
@@ -75,7 +80,7 @@ export class Faults<App = never> {
       for (const to of ids.filter((id) => id !== from)) {
         if (this.#has("isolateAll") || this.#has("isolate", from, to) || this.#has("deafen", to)) network.cut(from, to)
         else network.heal(from, to)
-        network.slow(from, to, this.#has("slow", from, to) ? slowLinkMs : 0)
+        network.slow(from, to, this.readDelayMs(from, to))
       }
     }
   }

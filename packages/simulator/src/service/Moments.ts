@@ -10,6 +10,10 @@ import type { SimHost } from "../world/SimHost.ts"
 export interface Traits {
   /** True after a write that has changed nothing, such as a delete that found no key. */
   readonly isVoid?: boolean
+  /** Default: true for the store's writes. */
+  readonly isWrite?: boolean
+  /** What tells its place from others with the same moment. Default: the subject without its ids. */
+  readonly pattern?: string
 }
 
 export interface PassedMoment extends Traits {
@@ -31,6 +35,11 @@ export interface Trigger {
 
 /** The delay of all links while faults are aimed. */
 export const linkMs = 1
+/** After this time, a message has reached another node, and no answer can be back. */
+const arrivalMs = 1.5 * linkMs
+
+/** True for a moment of a Redis command, whose name is in capitals. */
+export const isOfCommand = (when: string): boolean => /^(before|during|after) [A-Z][A-Z_]*$/.test(when)
 
 /** A node sends these by itself, for example a request for a session before its first write. */
 const ownKinds: ReadonlySet<number> = new Set(
@@ -62,7 +71,7 @@ export class Moments<App = never> {
     network.filter = ({ from, message }) => {
       if (this.#sending.size > 0 && carriesWrite(message)) {
         for (const [trigger, node] of this.#sending) {
-          if (node === from && this.#sending.delete(trigger)) world.after(1.5 * linkMs, () => trigger.strike(node))
+          if (node === from && this.#sending.delete(trigger)) world.after(arrivalMs, () => trigger.strike(node))
         }
       }
       return "deliver"
@@ -82,11 +91,11 @@ export class Moments<App = never> {
     for (const trigger of this.triggers) {
       if (trigger.when !== when || (trigger.node ?? node) !== node || --trigger.left > 0) continue
       this.triggers.delete(trigger)
-      if (when.startsWith("during")) this.#sending.set(trigger, node)
-      else {
+      if (!when.startsWith("during")) {
         strikes = true
         world.after(0, () => trigger.strike(node))
-      }
+      } else if (isOfCommand(when)) world.after(arrivalMs, () => trigger.strike(node))
+      else this.#sending.set(trigger, node)
     }
     return strikes
   }

@@ -51,13 +51,16 @@ const hasJobsBefore = Effect.fnUntraced(function*(kv: Service, end: number): Eff
 })
 
 /** Ends after `patienceMs` at the latest, since a service may always have work. */
-export const awaitSettled = (jobs: ReadonlySet<RunningJob>): Effect.Effect<unknown, never, DistKv> =>
+export const awaitSettled = (
+  jobs: ReadonlySet<RunningJob>,
+  hasOtherJobs: Effect.Effect<boolean> = Effect.succeed(false)
+): Effect.Effect<unknown, never, DistKv> =>
   Effect.gen(function*() {
     const kv = yield* DistKv
     const end = (yield* Clock.currentTimeMillis) + patienceMs
     yield* awaitLeases(kv)
     do yield* Effect.sleep(pollMs)
-    while ([...jobs].some(({ host }) => !host.isDead) || (yield* hasJobsBefore(kv, end)))
+    while ([...jobs].some(({ host }) => !host.isDead) || (yield* hasJobsBefore(kv, end)) || (yield* hasOtherJobs))
   }).pipe(Effect.tapError(() => Effect.sleep(pollMs)), Effect.eventually, Effect.timeoutOption(patienceMs))
 
 /** Something that the store will do by itself in `ms` milliseconds. */

@@ -2,7 +2,7 @@
 import { currentOwner, intercept, redefine, type ServiceProcess, type Undo } from "@distkv/simulator/internal/explore"
 import { AsyncLocalStorage } from "node:async_hooks"
 import type { EventEmitter } from "node:events"
-import type { Server } from "node:net"
+import type { Server, Socket } from "node:net"
 import type { DistKv } from "../../api/DistKv.ts"
 import type { ProgramOptions } from "../App.ts"
 
@@ -22,6 +22,8 @@ export interface Program extends Pick<ProgramOptions, "fetch"> {
   readonly servers: Map<Server, number>
   /** Resolves when its first HTTP server listens. */
   readonly listening: PromiseWithResolvers<void>
+  /** Connects a socket to the Redis protocol of its node. It needs the option `redis`. */
+  readonly connectToRedis: ((socket: Socket) => void) | undefined
   readonly open: (options: unknown) => DistKv
 }
 

@@ -10,9 +10,11 @@ import { type Program, programs, runOutside } from "./Current.ts"
 import { guardLateCalls } from "./LateCalls.ts"
 import type { Modules } from "./Modules.ts"
 import { emitEvent, replaceProcess } from "./ProcessGlobals.ts"
-import { refuseIo, refuseRealIo } from "./RealIo.ts"
+import { refuseRealIo } from "./RealIo.ts"
+import { isRedisOutage, redisUrl, startRedis } from "./redis/RedisOption.ts"
 import { makeFetch } from "./Requests.ts"
 import { replaceServers } from "./Servers.ts"
+import { refuseRedis, replaceSockets } from "./Sockets.ts"
 
 /** What a simulated process gives to its program. */
 export interface Platform {
@@ -31,7 +33,7 @@ const prepareRun = ({ modules, owner: { parts: { loop } } }: Platform): NodeJS.P
     preparedRuns.set(loop, { ...nodeRealm.process.env, ...process !== nodeRealm.process && process.env })
     // The microtask runs as soon as the run has put everything back.
     loop.defer(() => queueMicrotask(guardLateCalls), ...wrapAddons((...undos) => loop.defer(...undos)))
-    for (const replace of [replaceProcess, replaceServers, refuseRealIo, () => modules.install()]) {
+    for (const replace of [replaceProcess, replaceServers, replaceSockets, refuseRealIo, () => modules.install()]) {
       loop.defer(...replace())
     }
     syncImports()
@@ -39,31 +41,46 @@ const prepareRun = ({ modules, owner: { parts: { loop } } }: Platform): NodeJS.P
   return preparedRuns.get(loop)!
 }
 
-const makeProgram = (platform: Platform, file: string, { env, fetch }: ProgramOptions): Program => ({
+const makeVariables = (platform: Platform, { env, redis }: ProgramOptions): NodeJS.ProcessEnv => {
+  const all = { ...prepareRun(platform), ...redis === true && { REDIS_URL: redisUrl }, ...env }
+  return Object.fromEntries(Object.entries(all).filter(([, text]) => text !== undefined))
+}
+
+const addRedisUrl = (kv: DistKv): DistKv => Object.defineProperty(kv, "redisUrl", { value: redisUrl })
+
+const makeProgram = (
+  platform: Platform,
+  file: string,
+  options: ProgramOptions,
+  connectToRedis: Program["connectToRedis"]
+): Program => ({
   owner: platform.owner,
   file,
-  fetch,
-  env: Object.fromEntries(Object.entries({ ...prepareRun(platform), ...env }).filter(([, text]) => text !== undefined)),
+  fetch: options.fetch,
+  env: makeVariables(platform, options),
   argv: [process.execPath, file],
   query: platform.modules.makeQuery(),
   requireCache: Object.create(null),
   events: new EventEmitter(),
   servers: new Map(),
   listening: Promise.withResolvers(),
-  open: (options) => {
+  connectToRedis,
+  open: (given) => {
     const kv = platform.openHandle()
-    const hasRedis = Predicate.hasProperty(options, "redis") && Boolean(options.redis)
-    // Without a URL, a Redis client would try its default address, and the error would name only a socket.
-    return hasRedis
-      ? Object.defineProperty(kv, "redisUrl", { get: () => refuseIo(platform.owner, "the Redis protocol") })
-      : kv
+    if (connectToRedis !== undefined) return addRedisUrl(kv)
+    const wantsRedis = Predicate.hasProperty(given, "redis") && Boolean(given.redis)
+    return wantsRedis ? Object.defineProperty(kv, "redisUrl", { get: () => refuseRedis(platform.owner) }) : kv
   }
 })
 
 const offerError = (program: Program, error: unknown, promise: unknown): boolean => {
   if (promise !== undefined && emitEvent(program, "unhandledRejection", error, promise).length > 0) return true
   const origin = promise === undefined ? "uncaughtException" : "unhandledRejection"
-  return emitEvent(program, "uncaughtException", error, origin).length > 0
+  if (emitEvent(program, "uncaughtException", error, origin).length > 0) return true
+  // As with an outage of the store, the process ends and starts again.
+  if (program.connectToRedis === undefined || !isRedisOutage(error)) return false
+  program.owner.exit(`nothing has caught ${error.constructor.name}: ${error.message}`)
+  return true
 }
 
 /** The errors of files that only a loader such as tsx can run. */
@@ -85,10 +102,11 @@ export const startProgram = async (
   options: ProgramOptions
 ): Promise<App<unknown>> => {
   const { kv, modules, owner, owner: { parts: { journal } } } = platform
+  const connectToRedis = options.redis === true ? await startRedis(owner) : undefined
   // Each process loads in a turn of its own. Otherwise their order would depend on what Node has cached.
   await new Promise((resolve) => setImmediate(resolve))
   const version = Math.min(owner.restarts, files.length - 1)
-  const program = runOutside(() => makeProgram(platform, files[version]!, options))
+  const program = runOutside(() => makeProgram(platform, files[version]!, options, connectToRedis))
   const fetch = makeFetch(program)
   programs.set(owner, program)
   owner.isProgram = true
@@ -106,7 +124,7 @@ export const startProgram = async (
   await Promise.race([loading, program.listening.promise])
   hasStarted = true
   return {
-    kv,
+    kv: connectToRedis === undefined ? kv : addRedisUrl(kv),
     fetch,
     get module(): unknown {
       if (loaded === undefined) throw new Error("the program has no exports yet, since its entry file still waits")

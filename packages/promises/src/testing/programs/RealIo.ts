@@ -2,11 +2,10 @@
 import type { ServiceProcess, Undo } from "@distkv/simulator/internal/explore"
 import { ChildProcess } from "node:child_process"
 import { constants, promises as files } from "node:fs"
-import { Socket } from "node:net"
 import { replaceCall } from "./Current.ts"
 
-export const refuseIo = (owner: ServiceProcess, what: string): never => {
-  owner.onRealIo(what)
+export const refuseIo = (owner: ServiceProcess, what: string, advice?: string): never => {
+  owner.onRealIo(what, advice)
   owner.halt()
   throw new Error(`a simulated process cannot use ${what}`)
 }
@@ -25,7 +24,5 @@ export const refuseRealIo = (): ReadonlyArray<Undo> => [
   ...listFileChanges().map((name) =>
     replaceCall(files, name, ({ owner }, args, call) => opensToRead(name, args) ? call() : refuseIo(owner, "a file"))
   ),
-  replaceCall(Socket.prototype, "connect", ({ owner }) => refuseIo(owner, "a socket")),
-  replaceCall(ChildProcess.prototype, "spawn", ({ owner }) => refuseIo(owner, "a child process")),
-  replaceCall(process.getBuiltinModule("node:dns").promises, "lookup", ({ owner }) => refuseIo(owner, "a DNS lookup"))
+  replaceCall(ChildProcess.prototype, "spawn", ({ owner }) => refuseIo(owner, "a child process"))
 ]

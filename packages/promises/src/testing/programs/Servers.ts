@@ -7,7 +7,6 @@ import { Server } from "node:net"
 import { Duplex } from "node:stream"
 import { Server as TlsServer } from "node:tls"
 import { type Program, replaceCall, runOutside } from "./Current.ts"
-import { refuseIo } from "./RealIo.ts"
 
 /** The private members by which `close` waits for connections. */
 interface CountingServer extends Server {
@@ -36,16 +35,6 @@ const listen = ({ listening, servers }: Program, args: ReadonlyArray<unknown>, s
 
 export const replaceServers = (): ReadonlyArray<Undo> => [
   replaceCall(Server.prototype, "listen", (program, args, _, server) => listen(program, args, server)),
-  // Fastify asks for the addresses of localhost, to listen on each.
-  replaceCall(process.getBuiltinModule("node:dns"), "lookup", ({ owner }, args) => {
-    if (args[0] !== "localhost") refuseIo(owner, "a DNS lookup")
-    const wantsAll = Predicate.hasProperty(args[1], "all") && args[1].all === true
-    setImmediate(
-      args.at(-1) as (...all: Array<unknown>) => void,
-      null,
-      ...wantsAll ? [[{ address, family: 4 }]] : [address, 4]
-    )
-  }),
   // Node caches the real date for all servers, and clears it by a timer, which would end with the run.
   replaceCall(ServerResponse.prototype, "writeHead", (_, _args, writeHead, response) => {
     response.sendDate = false

@@ -1,0 +1,11 @@
+/** `@distkv/redis/internal/testing`: what `explore` needs to serve Redis without a listener and a thread. */
+export { mayWrite } from "./commands/Table.ts"
+export type { ClientSocket } from "./connections/ConnectionHost.ts"
+export type { CallRunner } from "./execution/CallRunner.ts"
+export { Runner } from "./execution/Runner.ts"
+export { Channels } from "./forwarding/Channels.ts"
+export { largestBudget } from "./protocol/MemoryBudget.ts"
+export { encodeReply, type Reply } from "./protocol/Reply.ts"
+export { parseReply } from "./protocol/ReplyParser.ts"
+export { type RedisReplica, startReplica } from "./RedisReplica.ts"
+export { largestDefaultBytes } from "./state/Capacity.ts"

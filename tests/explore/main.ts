@@ -58,7 +58,8 @@ if (options.packed === undefined) {
 const project = new Project(join(folder, "project"))
 const examples = join(repository, "examples")
 const { dependencies, devDependencies } = JSON.parse(readFileSync(join(examples, "package.json"), "utf8"))
-const tools = ["@hono/node-server", "express", "fastify", "hono", "jose", "zod"]
+const redisClients = ["bullmq", "connect-redis", "express-session", "ioredis", "rate-limiter-flexible", "redis"]
+const tools = ["@hono/node-server", "bcrypt", "express", "fastify", "hono", "jose", "pino", "zod", ...redisClients]
   .map((name) => `${name}@${dependencies[name] ?? devDependencies[name]}`)
 await project.install({ template: "explore-effect", tools }, packed)
 for (const part of ["partition-test", "readme"]) cpSync(join(examples, part), project.path(part), { recursive: true })

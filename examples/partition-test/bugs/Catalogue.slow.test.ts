@@ -3,7 +3,9 @@ import type { ExplorationFailed } from "distkv/promises/testing"
 import { expect, it } from "vitest"
 import { bugs, repairs } from "./Catalogue.ts"
 
-it.each(["readme", "cache", "users", "busy", "login"])("runs the program %s, also after a restart", async (name) => {
+const programs = ["readme", "cache", "users", "busy", "login", "website", "redis.sessions", "redis.limits"]
+
+it.each(programs)("runs the program %s, also after a restart", async (name) => {
   const explore = repairs.get(`program.${name}`)!
   const calls = Object.keys((await explore({ steps: [], settleMs: 0 })).actions).map((call) => ({
     at: 1000,
@@ -25,4 +27,11 @@ it.each(names)("finds and shrinks the bug of %s, whose repair passes those steps
   expect(["always", "model", "verify"]).toContain(reason)
   expect(steps.length).toBeLessThanOrEqual(6)
   await repairs.get(name.split(".")[0]!)!({ ...options, steps })
+})
+
+it("finds the crash between SETNX and EXPIRE, whose repair passes those steps", async () => {
+  const options = { seed: 1, reportDir: false, recovery: true } as const
+  const failure = await bugs.get("program.redis.export")!(options).catch((error: unknown) => error) as ExplorationFailed
+  expect(failure.reason).toBe("unrecovered")
+  await repairs.get("program.redis.export")!({ ...options, steps: failure.steps })
 })

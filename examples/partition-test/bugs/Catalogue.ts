@@ -8,6 +8,7 @@ import { explorePrices } from "./Prices.ts"
 import { correctPrograms, programs } from "./Programs.ts"
 import { explorePromiseBank } from "./PromiseBank.ts"
 import { exploreReceipts } from "./Receipts.ts"
+import { correctRedisPrograms, redisPrograms } from "./RedisPrograms.ts"
 import { refusals } from "./Refusals.ts"
 import { exploreSearchIndex } from "./SearchIndex.ts"
 import { exploreSeats } from "./Seats.ts"
@@ -30,7 +31,7 @@ const services = Object.entries({
   searchIndex: exploreSearchIndex
 })
 
-const others = [...services, ...prefixNames("program", programs)]
+const others = [...services, ...prefixNames("program", programs), ...prefixNames("program.redis", redisPrograms)]
 
 export const bugs: ReadonlyMap<string, Exploration> = new Map([
   ...banks.flatMap(([name, run]) => bankBugs.map((bug) => [`${name}.${bug}`, run.bind(null, bug)] as const)),
@@ -41,5 +42,6 @@ export const repairs: ReadonlyMap<string, Exploration> = new Map([
   ...banks.map(([name, run]) => [name, run.bind(null, undefined)] as const),
   ...others.map(([name, run]) => [name, run.bind(null, false)] as const),
   ...prefixNames("program", correctPrograms),
+  ...prefixNames("program.redis", correctRedisPrograms),
   ...prefixNames("refusal", refusals)
 ])

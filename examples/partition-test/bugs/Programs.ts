@@ -130,6 +130,18 @@ export const correctPrograms: Record<string, (options?: ExploreOptions) => Promi
       }
     }), options),
   manyModules: exploreManyModules,
+  website: (options) =>
+    explore(() => ({
+      service: program(locate("website.mjs")),
+      actions: {
+        download: async (app) => assert.match(await (await app.fetch("/website.mjs")).text(), /A correct site/),
+        join: async (app, n) => {
+          const user = { name: `user ${n}`, password: `password ${n}` }
+          await post(app, "/users", user)
+          assert.equal(await post(app, "/logins", user), true)
+        }
+      }
+    }), options),
   login: (options) =>
     explore(() => ({
       service: program(locate("login.ts"), { env: { JWT_SECRET: "only for this test", SCRYPT_COST: "256" } }),

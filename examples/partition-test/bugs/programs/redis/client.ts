@@ -1,0 +1,3 @@
+import { createClient } from "redis"
+
+export const redis = await createClient().on("error", (error) => console.error(String(error))).connect()

@@ -45,7 +45,7 @@ const rankLines = (lines: ReadonlyArray<Line>): ReadonlyArray<number> => {
     const isRepeated = seen.has(`${node} ${line.text}`)
     seen.add(`${node} ${line.text}`)
     const distance = Math.min(...anchors.map((anchor) => Math.abs(anchor - i)))
-    const isWrite = kind === "store" && !/^(get|list|watch)/.test(line.text)
+    const isWrite = kind === "store" && !/^(get|list|watch|[HM]?GET|EXISTS)/.test(line.text)
     const isMinor = isRepeated || kind === "output"
     return kind === "failure" ? -1 : distance * (isMinor ? 10 : 1) / (kind === "note" || isWrite ? 3 : 1)
   })
@@ -68,6 +68,15 @@ export const selectLines = ({ happenings }: Journal, most: number): ReadonlyArra
   const kept = dropPolls(lines).sort((a, b) => ranks[a]! - ranks[b]!).slice(0, most).sort((a, b) => a - b)
   return kept.map((index, i) => ({ ...lines[index]!, skipped: index - (kept[i - 1] ?? -1) - 1 }))
 }
+
+/**
+ * Who did what in which order, and whether it succeeded. It has no values and no output, since a correct service may
+ * put ids into them that do not follow the seed.
+ */
+export const outlineStory = ({ happenings }: Journal): string =>
+  happenings.filter(({ kind }) => kind !== "output" && kind !== "note").map(({ end, kind, node, text }) =>
+    [kind, node, /\w*/.exec(text), end?.isOk, /^status \d+$/.exec(end?.text ?? "")].join()
+  ).join("\n")
 
 export const showTime = (ms: number): string => `${(ms / 1000).toFixed(3)} s`
 

@@ -5,12 +5,16 @@ import { EventEmitter } from "node:events"
 import { basename } from "node:path"
 import type { DistKv } from "../../api/DistKv.ts"
 import type { App, ProgramOptions } from "../App.ts"
+import { wrapAddons } from "./Addons.ts"
 import { type Program, programs, runOutside } from "./Current.ts"
+import { guardLateCalls } from "./LateCalls.ts"
 import type { Modules } from "./Modules.ts"
 import { emitEvent, replaceProcess } from "./ProcessGlobals.ts"
-import { refuseIo, refuseRealIo } from "./RealIo.ts"
+import { refuseRealIo } from "./RealIo.ts"
+import { isRedisOutage, redisUrl, startRedis } from "./redis/RedisOption.ts"
 import { makeFetch } from "./Requests.ts"
 import { replaceServers } from "./Servers.ts"
+import { refuseRedis, replaceSockets } from "./Sockets.ts"
 
 /** What a simulated process gives to its program. */
 export interface Platform {
@@ -27,7 +31,9 @@ const preparedRuns = new WeakMap<object, NodeJS.ProcessEnv>()
 const prepareRun = ({ modules, owner: { parts: { loop } } }: Platform): NodeJS.ProcessEnv => {
   if (!preparedRuns.has(loop)) {
     preparedRuns.set(loop, { ...nodeRealm.process.env, ...process !== nodeRealm.process && process.env })
-    for (const replace of [replaceProcess, replaceServers, refuseRealIo, () => modules.install()]) {
+    // The microtask runs as soon as the run has put everything back.
+    loop.defer(() => queueMicrotask(guardLateCalls), ...wrapAddons((...undos) => loop.defer(...undos)))
+    for (const replace of [replaceProcess, replaceServers, replaceSockets, refuseRealIo, () => modules.install()]) {
       loop.defer(...replace())
     }
     syncImports()
@@ -35,31 +41,59 @@ const prepareRun = ({ modules, owner: { parts: { loop } } }: Platform): NodeJS.P
   return preparedRuns.get(loop)!
 }
 
-const makeProgram = (platform: Platform, file: string, { env, fetch }: ProgramOptions): Program => ({
+const makeVariables = (platform: Platform, { env, redis }: ProgramOptions): NodeJS.ProcessEnv => {
+  const all = { ...prepareRun(platform), ...redis === true && { REDIS_URL: redisUrl }, ...env }
+  return Object.fromEntries(Object.entries(all).filter(([, text]) => text !== undefined))
+}
+
+const addRedisUrl = (kv: DistKv): DistKv => Object.defineProperty(kv, "redisUrl", { value: redisUrl })
+
+const makeProgram = (
+  platform: Platform,
+  file: string,
+  options: ProgramOptions,
+  connectToRedis: Program["connectToRedis"]
+): Program => ({
   owner: platform.owner,
   file,
-  fetch,
-  env: Object.fromEntries(Object.entries({ ...prepareRun(platform), ...env }).filter(([, text]) => text !== undefined)),
+  fetch: options.fetch,
+  env: makeVariables(platform, options),
   argv: [process.execPath, file],
   query: platform.modules.makeQuery(),
   requireCache: Object.create(null),
   events: new EventEmitter(),
   servers: new Map(),
   listening: Promise.withResolvers(),
-  open: (options) => {
+  connectToRedis,
+  open: (given) => {
     const kv = platform.openHandle()
-    const hasRedis = Predicate.hasProperty(options, "redis") && Boolean(options.redis)
-    // Without a URL, a Redis client would try its default address, and the error would name only a socket.
-    return hasRedis
-      ? Object.defineProperty(kv, "redisUrl", { get: () => refuseIo(platform.owner, "the Redis protocol") })
-      : kv
+    if (connectToRedis !== undefined) return addRedisUrl(kv)
+    const wantsRedis = Predicate.hasProperty(given, "redis") && Boolean(given.redis)
+    return wantsRedis ? Object.defineProperty(kv, "redisUrl", { get: () => refuseRedis(platform.owner) }) : kv
   }
 })
 
 const offerError = (program: Program, error: unknown, promise: unknown): boolean => {
   if (promise !== undefined && emitEvent(program, "unhandledRejection", error, promise).length > 0) return true
   const origin = promise === undefined ? "uncaughtException" : "unhandledRejection"
-  return emitEvent(program, "uncaughtException", error, origin).length > 0
+  if (emitEvent(program, "uncaughtException", error, origin).length > 0) return true
+  // As with an outage of the store, the process ends and starts again.
+  if (program.connectToRedis === undefined || !isRedisOutage(error)) return false
+  program.owner.exit(`nothing has caught ${error.constructor.name}: ${error.message}`)
+  return true
+}
+
+/** The errors of files that only a loader such as tsx can run. */
+const needsLoader = /MODULE_NOT_FOUND|DIR_IMPORT|UNKNOWN_FILE_EXTENSION|UNSUPPORTED_TYPESCRIPT/
+
+const loaderAdvice = ". Node's own loader runs the program. For path aliases, imports without extensions and all of " +
+  'TypeScript, install tsx, and run the tests with NODE_OPTIONS="--import tsx"'
+
+const reportLoadFailure = ({ owner }: Program, error: unknown): void => {
+  const code = Predicate.hasProperty(error, "code") ? String(error.code) : ""
+  // Node's own errors, such as a missing module, would come again with each restart.
+  if (!/^(ERR_|MODULE_NOT_FOUND|ENOENT)/.test(code)) return
+  owner.reportBug("the program does not load: ", error, needsLoader.test(code) ? loaderAdvice : "")
 }
 
 export const startProgram = async (
@@ -68,10 +102,11 @@ export const startProgram = async (
   options: ProgramOptions
 ): Promise<App<unknown>> => {
   const { kv, modules, owner, owner: { parts: { journal } } } = platform
+  const connectToRedis = options.redis === true ? await startRedis(owner) : undefined
   // Each process loads in a turn of its own. Otherwise their order would depend on what Node has cached.
   await new Promise((resolve) => setImmediate(resolve))
   const version = Math.min(owner.restarts, files.length - 1)
-  const program = runOutside(() => makeProgram(platform, files[version]!, options))
+  const program = runOutside(() => makeProgram(platform, files[version]!, options, connectToRedis))
   const fetch = makeFetch(program)
   programs.set(owner, program)
   owner.isProgram = true
@@ -81,9 +116,7 @@ export const startProgram = async (
   let hasStarted = false
   let loaded: { readonly exports: unknown } | undefined
   const loading = modules.importEntry(program).then((entry) => void (loaded = entry), (error: unknown) => {
-    // Node's own errors, such as a missing module, would come again with each restart.
-    const isOfNode = Predicate.hasProperty(error, "code") && /^(ERR_|MODULE_NOT_FOUND|ENOENT)/.test(String(error.code))
-    if (isOfNode) owner.reportBug("the program does not load: ", error)
+    reportLoadFailure(program, error)
     if (!hasStarted) throw error
     owner.onUncaught(error)
   })
@@ -91,7 +124,7 @@ export const startProgram = async (
   await Promise.race([loading, program.listening.promise])
   hasStarted = true
   return {
-    kv,
+    kv: connectToRedis === undefined ? kv : addRedisUrl(kv),
     fetch,
     get module(): unknown {
       if (loaded === undefined) throw new Error("the program has no exports yet, since its entry file still waits")

@@ -78,7 +78,7 @@ it.each(Object.keys(writes))("%s reads its keys and their expiry before it chang
   assert.strictEqual(callCalmly(cluster, writes[name]!).revision, revision + 1)
 })
 
-/** Imports 100 batches, 32 at once, while the leader takes so long for each new key. Small writes are made beside it. */
+/** Imports 100 batches beside small writes, 32 at once, while each node takes so long for each new key. */
 const importBesideWrites = (missMs: number, timeout: number) => {
   const cluster = startStore(3, () => undefined)
   for (const id of cluster.ids) cluster.crash(id)

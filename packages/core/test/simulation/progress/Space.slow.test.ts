@@ -131,6 +131,7 @@ describe("a cluster on small disks", () => {
     empty()
     cluster.network.filter = null
     cluster.converge()
+    assert.strictEqual(cluster.call(small, get("late", { consistency: "stale" })), "99")
   })
 })
 

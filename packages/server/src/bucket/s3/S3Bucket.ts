@@ -49,6 +49,19 @@ const readAge = ({ headers }: Reply): number | null => {
   return Number.isNaN(ms) ? null : Math.max(0, ms - 1000)
 }
 
+/** In a versioned bucket, a deletion only hides the object behind a marker. The first reply with one gets a warning. */
+const makeVersionWarning = (url: string): (reply: Reply) => Effect.Effect<void> => {
+  let hasWarned = false
+  return ({ headers }) => {
+    if (hasWarned || headers.get("x-amz-delete-marker") !== "true") return Effect.void
+    hasWarned = true
+    return Effect.logWarning(
+      `${url} keeps the versions of deleted objects, so the backup never shrinks unless a lifecycle rule expires ` +
+        "noncurrent versions and removes expired delete markers"
+    )
+  }
+}
+
 const makeBucket = ({ bucket, endpoint, prefix }: S3Address, signer: Signer, source: string): Bucket => {
   const url = `s3://${bucket}/${prefix}`.slice(0, -1)
   const refuse = (what: string, reply: Reply) => Effect.fail(refusalOf(`${what} in ${url}`, reply, source))
@@ -82,17 +95,7 @@ const makeBucket = ({ bucket, endpoint, prefix }: S3Address, signer: Signer, sou
     }
   })
 
-  let hasWarnedOfVersions = false
-  /** In a versioned bucket, a deletion only hides the object behind a marker. */
-  const warnOfVersions = ({ headers }: Reply): Effect.Effect<void> => {
-    if (hasWarnedOfVersions || headers.get("x-amz-delete-marker") !== "true") return Effect.void
-    hasWarnedOfVersions = true
-    return Effect.logWarning(
-      `${url} keeps the versions of deleted objects, so the backup never shrinks unless a lifecycle rule expires ` +
-        "noncurrent versions and removes expired delete markers"
-    )
-  }
-
+  const warnOfVersions = makeVersionWarning(url)
   return {
     url,
     list,

@@ -115,7 +115,7 @@ const writeThrough = Effect.fnUntraced(function*(
   const tally = new Tally()
   const flags = { file: "-", overwrite: false, allowEmpty: false, dryRun: false, timeout: Duration.seconds(60) }
   const writer = new BatchWriter({ ...client, txn: txn as typeof client.txn }, flags, tally, () => {})
-  yield* writer.add([readRecord({ fields: JSON.parse(toLine("a", "1")), line: 1, position: 0 })])
+  yield* writer.add([readRecord({ fields: JSON.parse(toLine("a", "1")), line: 1, position: 0 }, false)])
   return { result: yield* Effect.result(writer.flush()), tally }
 })
 

@@ -64,7 +64,11 @@ export class LocalWaiters {
 
   leave(prefix: string, place: LocalPlace, end: "granted" | "timeout" | "other", now: number): void {
     const { line } = place
-    if (!line.held.delete(place)) line.inStore--
+    if (!line.held.delete(place)) {
+      line.inStore--
+      // Its two writes were in vain, and have delayed the holders' releases.
+      if (end === "timeout") line.extraRoom >>= 1
+    }
     if (end !== "other") line.timeoutsSinceGrant = end === "granted" ? 0 : line.timeoutsSinceGrant + 1
     if (end === "timeout" && line.timeouts.push(now) > maxTimeouts) line.timeouts.shift()
     if (line.inStore + line.held.size === 0) this.#lines.delete(prefix)

@@ -114,6 +114,21 @@ it.each([
   assert.strictEqual(places[0]!.line.held.size, stillHeld)
 })
 
+// fails-with: wasted-entries-keep-their-room
+it("fewer waiters enter once those in the store give up, although its writes are fast", () => {
+  const waiters = new LocalWaiters()
+  const join = () => waiters.join("p", 2, 0)
+  const first = join()
+  waiters.noteEntry("p", 50)
+  for (let i = 0; i < 32; i++) waiters.leave("p", join(), "timeout", 0)
+  const places = Array.from({ length: 100 }, join)
+  for (let i = 0; i < 32; i++) waiters.noteEntry("p", 5)
+  waiters.leave("p", first, "granted", 0)
+  assert.strictEqual(first.line.inStore, 34)
+  for (const place of places.slice(0, 34)) waiters.leave("p", place, "timeout", 0)
+  assert.strictEqual(first.line.inStore, 2)
+})
+
 it.effect.each([
   { writeMs: 2, wait: 60_000, longestMs: 24 },
   { writeMs: 500, wait: 100, longestMs: 50 },

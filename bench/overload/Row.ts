@@ -143,7 +143,7 @@ const playLoad = async (play: Play, load: Load, checkProgress: () => Promise<voi
   await observe(play, load, measure(play, load, plan.warmUpMs / 3))
   const first = await measureCapacity(play, load)
   say(`capacity ${whole(first.perSecond)}/s at ${whole(first.meanMs)} ms; errors: ${formatErrors(first.errors)}`)
-  if (first.perSecond === 0) throw new Violation("no call of the waiting callers succeeded")
+  if (first.perSecond === 0) return play.failIfPromised("no call of the waiting callers succeeded")
   const capacity = await playStages(play, load, first, plan.factors.filter((factor) => factor <= envelope.factor))
   const { outcome } = await observe(play, load, playRetries(play, load, capacity))
   result.outcomes.push(outcome)

@@ -22,6 +22,8 @@ const rotations: ReadonlyArray<readonly [part: string, variants: RegExp, rounds?
   ["deploy", /^deploy-/],
   ["soak", /^(soak-.*|overload)$/],
   ["comparisons", /^seeds-(promises-allkinds|redis-redis|redis-nodes)$/],
+  ["seeds-core", /^seeds-core-/, 3],
+  ["seeds-redis", /^seeds-redis-/],
   ["extended-server", /^extended-server-/, 3],
   ["extended-packages", /^extended-(distkv|storage-lmdb|core|simulator)$/, 2],
   ["installations", /^(toolchains|own-layers|runtimes)$/],

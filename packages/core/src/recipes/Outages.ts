@@ -18,7 +18,7 @@ export const untilAvailable = <A, E extends ServiceError>(
     store: kv,
     isInterruptible: true,
     pauseMs: (error) => isTransient(error) || error._tag === "StorageFull" ? choosePause(error) : null,
-    onPause: ({ message }, failures) =>
+    onResume: ({ message }, failures) =>
       failures > 1 ? Effect.void : Effect.logWarning(`retrying a call of distkv until it succeeds: ${message}`)
   })
 

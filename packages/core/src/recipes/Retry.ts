@@ -31,6 +31,8 @@ export interface RetryPolicy<E> {
   readonly store?: Stoppable
   /** Runs before each pause. */
   readonly onPause?: (error: E, failures: number) => Effect.Effect<void>
+  /** Runs after each pause, unless the store has stopped. */
+  readonly onResume?: (error: E, failures: number) => Effect.Effect<void>
   /** True if a pause can be interrupted although the attempts cannot. */
   readonly isInterruptible?: boolean
 }
@@ -47,12 +49,13 @@ export const retry = <A, E, R>(
 ): Effect.Effect<A, E, R> =>
   Effect.catch(attempt, (error) =>
     Clock.clockWith((clock) => {
-      const { deadline = Infinity, isInterruptible = false, onPause, store } = policy
+      const { deadline = Infinity, isInterruptible = false, onPause, onResume, store } = policy
       const ms = policy.pauseMs(error, failures)
       if (ms === null || monotonicMs(clock) + ms >= deadline) return Effect.fail(error)
       const pause = store === undefined ? Effect.sleep(ms) : sleepUnlessStopped(store, error, ms)
       return (onPause?.(error, failures) ?? Effect.void).pipe(
         Effect.andThen(isInterruptible ? Effect.interruptible(pause) : pause),
+        Effect.flatMap(() => onResume?.(error, failures) ?? Effect.void),
         Effect.flatMap(() => retry(attempt, policy, failures + 1))
       )
     }))

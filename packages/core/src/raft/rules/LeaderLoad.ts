@@ -2,8 +2,8 @@
  * Decides whether a leader is slow because of the calls that it serves. They would move with the leadership, to a node
  * whose code for them is not compiled yet, and the hand-over (thesis §3.10) would delay the renewals of locks.
  *
- * Invariant: only the rate of served calls counts, and for a limited time. Open calls do not, nor does the burst after
- * a pause, since calls also pile up on a node that stalls for another reason.
+ * Invariant: only the rate of served calls counts, and for a limited time. Open calls do not, since calls also pile up
+ * on a node that stalls for another reason. The burst after a pause does count, so about 800 callers are an excuse.
  */
 
 /** A leader that is short of CPU time counts as overloaded if it serves this many calls a second. */

@@ -35,4 +35,4 @@ const outageMessages = /^(Connection is closed|Command timed out|Stream isn't wr
 /** True for an error that a fault can cause in a correct user of Redis. */
 export const isRedisOutage = (error: unknown): error is Error =>
   Predicate.hasProperty(error, "message") &&
-  (outageClasses.test(String(error.constructor?.name)) || outageMessages.test(String(error.message)))
+  (outageClasses.test(error.constructor?.name ?? "") || outageMessages.test(String(error.message)))

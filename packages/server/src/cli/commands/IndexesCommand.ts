@@ -74,7 +74,7 @@ export const indexesCommand = Command.make("indexes", {
     Argument.withDescription("Show only the indexes of collections whose prefix begins with this one"),
     Argument.withDefault("")
   ),
-  count: toggle("count", "Also count the records of each collection, and the entries of each index"),
+  count: toggle("count", "Also count the records of each collection, and the entries of each index", "none"),
   drop: Flag.String("drop").pipe(
     Flag.withMetavar("ID"),
     Flag.withDescription("Drop the index with this id, and wait until its entries are deleted. Its lookups then fail"),

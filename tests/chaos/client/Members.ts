@@ -86,6 +86,7 @@ export const silenceLeaders = async (trial: Trial, { current, faults }: TrialSet
   for (const name of names) {
     for (const way of ["client", "embedded", "http", "redis"]) {
       const pauses = outages.filter((one) => one.name === name).map((one) => findPause(one, listCalls(way, one)))
+      if (percentile(pauses, 50) === 0) problems.push(`${name}, ${way}: no call has noticed the fault`)
       figures.push(
         atMost(`${name}, ${way}: median of ${pauses.join(", ")}`, percentile(pauses, 50), pauseLimitMs, "ms")
       )

@@ -6,10 +6,9 @@
 import { Effect, Result } from "effect"
 import type { ListResult } from "../../DistKv.ts"
 import { type Compacted, InvalidRequest, type ReadError } from "../../DistKvError.ts"
-import { getText } from "../../domain/Bytes.ts"
 import type { Entry } from "../../domain/Entry.ts"
 import { describeIndex, type IndexSpec } from "../../domain/indexes/Definition.ts"
-import { findRecordStart } from "../../domain/indexes/IndexKeys.ts"
+import { decodeExactly, findRecordStart } from "../../domain/indexes/IndexKeys.ts"
 import { findReadyId, toCopyKey, toEntryBase } from "../../domain/indexes/Layout.ts"
 import type { Revision } from "../../domain/Position.ts"
 import { type EntryRange, type IndexQuery, toCursor, toEntryRange } from "./IndexQuery.ts"
@@ -68,7 +67,7 @@ export const readPage = Effect.fnUntraced(function*(
   const page = yield* reads.list(range)
   const keys = page.entries.map(({ key }) => spec.prefix + key.slice(findRecordStart(base, spec.on.length, key)))
   const [copy, ...records] = yield* readFirst(reads, [toCopyKey(spec), ...keys], page.revision)
-  const readyId = copy == null ? null : findReadyId(getText(copy.value, 0, copy.value.length) ?? "")
+  const readyId = copy == null ? null : findReadyId(decodeExactly(copy.value) ?? "")
   if (readyId !== id) return { readyId }
   const entries = records.filter((record) => record !== null)
   if (entries.length < records.length) return yield* Effect.die(new Error(`${describeIndex(spec)} has a stray entry`))

@@ -1,12 +1,11 @@
 /** Checks the arguments of a lookup, and turns them into bounds within the entries of its index. */
-import { Predicate } from "effect"
-import { Buffer } from "node:buffer"
+import { Predicate, Result } from "effect"
+import { Base64Url } from "effect/encoding"
 import { InvalidRequest } from "../../DistKvError.ts"
-import { getText } from "../../domain/Bytes.ts"
 import { maxWideTxnOperations } from "../../domain/Command.ts"
 import { isKey } from "../../domain/Entry.ts"
 import type { IndexSpec } from "../../domain/indexes/Definition.ts"
-import { encodeValue, isIndexValue } from "../../domain/indexes/IndexKeys.ts"
+import { decodeExactly, encodeValue, isIndexValue } from "../../domain/indexes/IndexKeys.ts"
 import { keysWith } from "../../domain/KeyInterval.ts"
 import { type Checked, invalid } from "../../requests/Checks.ts"
 
@@ -50,12 +49,12 @@ const encodeAll = (name: string, values: ReadonlyArray<unknown>): Checked<string
 }
 
 /** `position` is the key of an entry without its base. */
-export const toCursor = (position: string): string => Buffer.from(position).toString("base64url")
+export const toCursor = (position: string): string => Base64Url.encode(position)
 
 const readCursor = (cursor: unknown): Checked<string | null> => {
   if (cursor === undefined) return null
-  const bytes = Buffer.from(typeof cursor === "string" ? cursor : "", "base64url")
-  const position = getText(bytes, 0, bytes.length)
+  const bytes = typeof cursor === "string" ? Result.getOrNull(Base64Url.decode(cursor)) : null
+  const position = bytes === null ? null : decodeExactly(bytes)
   return position?.includes("\0") === true && toCursor(position) === cursor
     ? position
     : invalid("after must be the next of an earlier page of this index")

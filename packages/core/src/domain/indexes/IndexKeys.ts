@@ -19,7 +19,6 @@
  * character before it, become U+D7FF and their code in hexadecimal.
  */
 import { Result } from "effect"
-import { getText } from "../Bytes.ts"
 
 export type IndexValue = string | number | boolean
 
@@ -48,9 +47,15 @@ const isTooDeep = (bytes: Uint8Array): boolean => {
   return false
 }
 
+const exactUtf8 = new TextDecoder("utf-8", { fatal: true, ignoreBOM: true })
+
+/** Null for invalid UTF-8. A byte order mark is kept. Unlike `getText` of `Bytes.ts`, it also works in a browser. */
+export const decodeExactly = (bytes: Uint8Array): string | null =>
+  Result.getOrNull(Result.try(() => exactUtf8.decode(bytes)))
+
 /** The JSON of a stored value; undefined if it has none. */
 export const parseRecord = (value: Uint8Array): unknown => {
-  const text = value.length > maxDepth && isTooDeep(value) ? null : getText(value, 0, value.length)
+  const text = value.length > maxDepth && isTooDeep(value) ? null : decodeExactly(value)
   if (text === null) return undefined
   return Result.getOrUndefined(Result.try((): unknown => JSON.parse(text.startsWith("\ufeff") ? text.slice(1) : text)))
 }

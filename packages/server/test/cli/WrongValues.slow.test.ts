@@ -15,6 +15,7 @@ const free = new Set([
   "job",
   "cancel",
   "run-now",
+  "include",
   "tls-cert",
   "tls-key",
   "tls-client-ca",

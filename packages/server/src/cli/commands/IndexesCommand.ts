@@ -1,13 +1,13 @@
 /** `indexes`: lists the indexes of collections, and drops one. */
 import type { DistKvClient } from "@distkv/client"
 import type { Txn } from "@distkv/core"
-import { describeIndex, retryStep, toEntryBase } from "@distkv/core/internal"
+import { describeIndex, retryStep, SettingText, toEntryBase } from "@distkv/core/internal"
 import { findIndexStatuses, type IndexRequest, type IndexStatus } from "@distkv/core/internal/contract"
 import { type Duration, Effect, Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { connect } from "../Connection.ts"
 import { failed } from "../ExitStatus.ts"
-import { endpoints, Json, timeout, toggle } from "../Flags.ts"
+import { endpoints, Json, timeout, toggle, valued } from "../Flags.ts"
 import { noteLine, printJson, printLine, table } from "../Output.ts"
 import { escapeField } from "../streams/Escaping.ts"
 
@@ -75,11 +75,12 @@ export const indexesCommand = Command.make("indexes", {
     Argument.withDefault("")
   ),
   count: toggle("count", "Also count the records of each collection, and the entries of each index", "none"),
-  drop: Flag.String("drop").pipe(
-    Flag.withMetavar("ID"),
-    Flag.withDescription("Drop the index with this id, and wait until its entries are deleted. Its lookups then fail"),
-    Flag.optional
-  )
+  drop: valued(
+    "drop",
+    { ...SettingText.text, metavar: "ID" },
+    "Drop the index with this id, and wait until its entries are deleted. Its lookups then fail",
+    "none"
+  ).pipe(Flag.optional)
 }, (flags) =>
   Effect.gen(function*() {
     const store = yield* connect(flags.endpoints)

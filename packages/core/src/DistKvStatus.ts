@@ -211,7 +211,7 @@ export interface NodeMetrics {
   readonly retried: number
   /** Open sessions, including those of the members themselves. */
   readonly sessions: number
-  /** The calls at this node that got `Overloaded`. */
+  /** The calls at this node that got `Overloaded`. A remote client adds those that it has refused itself. */
   readonly overloaded: number
   /** The same by the error's `reason`. Absent if a remote node runs 0.8.0 or older. */
   readonly overloadedBy?: Readonly<Record<OverloadReason | "unknown", number>> | undefined

@@ -1,6 +1,9 @@
 /** A refusal has its reason in the error and in the metrics, on every kind of store. */
-import { assert, it } from "vitest"
-import { DistKvError } from "../src/index.ts"
+import { mkdtempSync, rmSync } from "node:fs"
+import { tmpdir } from "node:os"
+import { join } from "node:path"
+import { assert, it, onTestFinished } from "vitest"
+import { connect, DistKvError, open } from "../src/index.ts"
 import { forEachKind } from "./Kinds.ts"
 
 const toReason = (error: unknown): unknown =>
@@ -27,3 +30,18 @@ forEachKind(
   undefined,
   { settings: { limits: { pendingWrites: 2 } } }
 )
+
+it("the writes that a client could not send are in its metrics", { timeout: 120_000 }, async () => {
+  const dataDir = mkdtempSync(join(tmpdir(), "distkv-refusals-"))
+  onTestFinished(() => rmSync(dataDir, { recursive: true }))
+  await using node = await open({ dataDir, http: { port: 0 }, logLevel: "none" })
+  await using kv = await connect({ endpoints: [node.url!], webSocket: false, logLevel: "none" })
+  await kv.set("warm", "up", { timeout: "1m" })
+  // Over HTTP, each write to one key waits for the answer to the one before it.
+  const ends = await Promise.allSettled(Array.from({ length: 3000 }, () => kv.set("one", "v", { timeout: 300 })))
+  const refused = ends.filter((end) => end.status === "rejected" && typeof toReason(end.reason) === "string").length
+  assert.isAbove(refused, 0)
+  const { overloaded, overloadedBy } = await kv.metrics()
+  assert.isAtLeast(overloaded, refused)
+  assert.isAtLeast(overloadedBy!.limit + overloadedBy!.load, refused)
+})

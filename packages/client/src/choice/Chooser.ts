@@ -23,6 +23,7 @@ import { noteExpiry } from "./Expiry.ts"
 import type { Credentials, Job, Probed, Resolve, Timers } from "./Job.ts"
 import { type KnownNode, leastPatienceMs } from "./KnownNode.ts"
 import { Nodes, unfit } from "./Nodes.ts"
+import { OwnRefusals } from "./OwnRefusals.ts"
 import { type AttemptEvents, NodeAttempt, Pending } from "./Pending.ts"
 import { couldOvertake, maySendAgain, noteFollower } from "./Resending.ts"
 import {
@@ -51,6 +52,7 @@ const firstRounds = 3
 const mostRoundPauseMs = 250
 
 export class Chooser<L extends Probed> implements AttemptEvents<L> {
+  readonly ownRefusals: OwnRefusals = new OwnRefusals()
   readonly #timers: Timers
   readonly #credentials: Credentials
   readonly #nodes: Nodes<L>
@@ -320,7 +322,9 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   }
 
   #expire(call: Pending<L>, now: number): void {
+    const earlier = call.failure
     noteExpiry(call, this.#nodes.all, { wasServed: this.#wasServed, hasFullSessions: this.#sessions.isFull }, now)
+    if (call.failure !== earlier && call.failure?._tag === "Overloaded") this.ownRefusals.limit++
     this.#finish(call, call.failure, undefined, true)
   }
 
@@ -332,6 +336,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
       call.refused = call.failure = null
       return this.#advance(call, this.#timers.now())
     }
+    if (failure === tooLate) this.ownRefusals.load++
     this.cancel(call)
     call.job.done(isFailed ? call.conclude(failure) : null, result)
   }

@@ -106,8 +106,9 @@ export class Keeping {
     if (base === null || appender.hasGap(tail) || weight > Math.max(base.bytes, leastChainBytes)) return true
     const hasSpareHistory = base.historyFrom === undefined &&
       appender.pastReaders.chooseContent(tail, node.state.machine.membership) === "present"
-    const isOld = Math.abs(appender.clock.now() - (base.at ?? 0)) >= keepMs / snapshotsPerKeep
-    return isOld && (last.index > base.index || hasSpareHistory)
+    const ageMs = Math.abs(appender.clock.now() - (base.at ?? 0))
+    // An unchanged state is renewed too, since a bucket may archive old objects or retire their encryption key.
+    return ageMs >= (last.index > base.index || hasSpareHistory ? keepMs / snapshotsPerKeep : keepMs)
   }
 
   private readonly upload = Effect.fnUntraced({ self: this }, function*(

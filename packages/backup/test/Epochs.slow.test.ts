@@ -118,7 +118,9 @@ describe("empty replicas", () => {
     world.add(6)
     // The founder may be a voter, and must not enter its cluster before it is paused.
     world.bucket.script = ({ key, kind }) =>
-      kind === "create" && key !== "probe" ? { arrivalsMs: [1], end: { _tag: "Reply", to: 0, ms: T } } : undefined
+      kind === "create" && key.startsWith("chain/")
+        ? { arrivalsMs: [1], end: { _tag: "Reply", to: 0, ms: T } }
+        : undefined
     world.replicas.until("a claim", () => world.tail !== undefined, 30 * T)
     world.bucket.script = () => undefined
     const voters = world.replicas.all[0]!.disk.identity!.pledge!.accepted!.membership.members.map(({ id }) => id)

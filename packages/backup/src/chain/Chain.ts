@@ -10,8 +10,9 @@
  * continues nor ends that chain.
  */
 import type { LogEntry } from "@distkv/core"
-import { type Bucket, BucketFailed, getU32 } from "@distkv/core/internal/backup"
+import { type Bucket, type BucketFailed, getU32 } from "@distkv/core/internal/backup"
 import { Effect } from "effect"
+import { probeBucket } from "./Probe.ts"
 import { type ChainRecord, ChainUnusable, decodeRecord, encodeRecord, type Head, type Link } from "./Record.ts"
 
 export type ChainError = BucketFailed | ChainUnusable
@@ -117,25 +118,19 @@ export class Chain {
     const bytes = encodeRecord(head, entries)
     if (!(yield* this.bucket.create(recordKey(head.number), bytes))) return null
     if ((yield* this.findLast(head.number)) !== head.number) return null
-    return this.known = { ...head, checksum: getU32(bytes, 0) }
+    const checksum = getU32(bytes, 0)
+    // A record that begins or ends a cluster is read back, since a server's race can pass the probe by chance.
+    if (head.term === 0 || head.standing !== "open") {
+      const stored = yield* this.bucket.read(recordKey(head.number))
+      if (stored?.length !== bytes.length || getU32(stored, 0) !== checksum) return null
+    }
+    return this.known = { ...head, checksum }
   })
 
-  /** Fails if the server overwrites objects, so that two writers could both win, or does not let them be read. */
+  /** Checks the server until it has passed once. */
   readonly probe: Effect.Effect<void, BucketFailed> = Effect.gen({ self: this }, function*() {
     if (this.isProbed) return
-    const create = this.bucket.create("probe", new TextEncoder().encode("distkv checks conditional writes here\n"))
-    if ((yield* create) && (yield* create)) {
-      return yield* new BucketFailed({
-        message: `the server of ${this.bucket.url} ignores If-None-Match, so two clusters could overwrite each ` +
-          "other's backup: use one with conditional writes, such as S3, MinIO or SeaweedFS",
-        isTransient: false
-      })
-    }
-    if ((yield* this.bucket.read("probe")) === null) {
-      const message =
-        `${this.bucket.url} does not return an object that was just written: allow reading below the prefix`
-      return yield* new BucketFailed({ message, isTransient: false })
-    }
+    yield* probeBucket(this.bucket)
     this.isProbed = true
   })
 

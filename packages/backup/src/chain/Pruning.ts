@@ -8,6 +8,7 @@ import type { BucketFailed } from "@distkv/core/internal/backup"
 import { Effect } from "effect"
 import { type Chain, padded, recordKey, recordsPrefix } from "./Chain.ts"
 import { concurrency, snapshotsPrefix } from "./Parts.ts"
+import { abandonedProbesEnd, probesPrefix } from "./Probe.ts"
 import type { Base, Link } from "./Record.ts"
 import { findAmbiguity, findFirstRecord } from "./Setbacks.ts"
 
@@ -33,16 +34,20 @@ export const findFloor = (
   )
 }
 
-/** The names of records and of snapshots both begin with a number, so old ones come first. */
+/** The names of records, snapshots and probes all begin with a number, so old ones come first. */
 export const prune = Effect.fnUntraced(function*({ bucket }: Chain, floor: Base): Effect.fn.Return<void, BucketFailed> {
   const first = firstKept(floor)
-  const ends = [[recordsPrefix, recordKey(first)], [snapshotsPrefix, snapshotsPrefix + padded(first)]] as const
+  const ends = [
+    [recordsPrefix, recordKey(first)],
+    [snapshotsPrefix, snapshotsPrefix + padded(first)],
+    [probesPrefix, abandonedProbesEnd(floor.at ?? 0)]
+  ] as const
   for (const [prefix, end] of ends) {
     let after: string | undefined
     do {
       const { keys, more } = yield* bucket.list(prefix, after)
       const old = keys.filter((key) => key < end)
-      yield* Effect.forEach(old.filter((key) => /^\w+\/\d{13}/.test(key)), bucket.remove, {
+      yield* Effect.forEach(old.filter((key) => /^\w+[/-]\d{13}/.test(key)), bucket.remove, {
         concurrency,
         discard: true
       })

@@ -44,7 +44,8 @@ export class MockS3 {
     const contents = all.slice(0, 3).map((key) => `<Contents><Key>${key}</Key></Contents>`).join("")
     const token = all.length > 3 ? `<NextContinuationToken>&amp;&#43;${all[2]}</NextContinuationToken>` : ""
     return new Response(
-      `<ListBucketResult><IsTruncated>${all.length > 3}</IsTruncated>${contents}${token}</ListBucketResult>`
+      `<ListBucketResult><IsTruncated>${all.length > 3}</IsTruncated>${contents}${token}</ListBucketResult>`,
+      { headers: { date: new Date().toUTCString() } }
     )
   }
 }

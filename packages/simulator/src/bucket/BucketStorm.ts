@@ -114,7 +114,7 @@ const expireObjects = (world: BucketWorld, random: Prng): void => {
   const { number } = world.tail!
   const end = random.pick([number, random.int(1, number)])
   for (const key of world.bucket.keys()) {
-    if ((numberOf(key) ?? Number(/\d{16}/.exec(key))) < end && key !== "probe") world.bucket.objects.delete(key)
+    if ((numberOf(key) ?? Number(/\d{16}/.exec(key))) < end) world.bucket.objects.delete(key)
   }
 }
 

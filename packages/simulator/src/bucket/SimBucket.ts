@@ -157,7 +157,7 @@ export class SimBucket {
         ),
       list: (prefix, after = "") => call("list", prefix, () => this.page(prefix, after)),
       remove: (key) => call("remove", key, (request) => this.remove(request)),
-      now: () => call("read", "probe", () => this.tellsTime ? this.world.root.clock.currentTimeMillisUnsafe() : null)
+      now: () => call("list", "time", () => this.tellsTime ? this.world.root.clock.currentTimeMillisUnsafe() : null)
     }
   }
 

@@ -73,12 +73,13 @@ const makeBucket = ({ bucket, endpoint, prefix }: S3Address, signer: Signer, sou
   /** A 404 may also come from a missing bucket, or from a proxy. */
   const lacksKey = (reply: Reply): boolean => reply.status === 404 && codeOfReply(reply) === "NoSuchKey"
 
+  const queryFor = (start: string): string => `?list-type=2&prefix=${escape(prefix + start)}`
+
   const list = Effect.fnUntraced(function*(start: string, after = ""): Effect.fn.Return<KeyPage, BucketFailed> {
-    const query = `?list-type=2&prefix=${escape(prefix + start)}`
     let place = after === "" ? "" : `&start-after=${escape(prefix + after)}`
     // A page may be empty, or have only the keys of others, and still have a successor.
     while (true) {
-      const reply = yield* signer.request({ method: "GET", target: query + place })
+      const reply = yield* signer.request({ method: "GET", target: queryFor(start) + place })
       const xml = textOf(reply)
       if (reply.status !== 200 || !xml.includes("</ListBucketResult>")) return yield* refuse("list keys", reply)
       const keys = textsIn(xml, "Key").filter((key) => key.startsWith(prefix + start))
@@ -107,9 +108,10 @@ const makeBucket = ({ bucket, endpoint, prefix }: S3Address, signer: Signer, sou
             ? Effect.succeed(reply.status === 200)
             : refuse(`create ${key}`, reply)
       ),
+    // An empty list tells the time, and needs no object to be readable.
     now: () =>
-      Effect.flatMap(onKey("probe", { method: "GET" }), (reply) => {
-        if (reply.status !== 200 && !lacksKey(reply)) return refuse("read probe", reply)
+      Effect.flatMap(signer.request({ method: "GET", target: queryFor("time") }), (reply) => {
+        if (reply.status !== 200) return refuse("list keys", reply)
         const at = Date.parse(reply.headers.get("date") ?? "")
         return Effect.succeed(Number.isNaN(at) ? null : at)
       }),

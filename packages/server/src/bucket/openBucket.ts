@@ -5,6 +5,7 @@ import { Effect } from "effect"
 import { fileURLToPath } from "node:url"
 import type { BucketOptions } from "./BucketOptions.ts"
 import { fileBucket } from "./FileBucket.ts"
+import { readAuthorities } from "./s3/Authorities.ts"
 import { fetchWithoutPool } from "./s3/fetchWithoutPool.ts"
 import { s3Bucket } from "./s3/S3Bucket.ts"
 
@@ -16,7 +17,11 @@ export const openBucket = (options: BucketOptions): Effect.Effect<Bucket, Invali
   Effect.suspend(() => {
     const { url } = options
     if (url.startsWith("s3://")) {
-      return s3Bucket(options, { variables: process.env, fetch: fetchWithoutPool })
+      return Effect.flatMap(readAuthorities(process.env["AWS_CA_BUNDLE"]), (authorities) =>
+        s3Bucket(options, {
+          variables: process.env,
+          fetch: (to, init) => fetchWithoutPool(to, init, authorities)
+        }))
     }
     if (!/^file:\/\/\/[^?#]*$/.test(url)) return Effect.fail(malformed())
     return Effect.map(Effect.try({ try: () => fileURLToPath(url), catch: malformed }), (path) => fileBucket(url, path))

@@ -122,7 +122,8 @@ describe("a bucket on S3", () => {
   it.live("sends Google and Tigris their own conditions", () =>
     Effect.gen(function*() {
       const sent: Array<Request> = []
-      for (const host of ["storage.googleapis.com", "{bucket}.t3.storage.dev", "fly.storage.tigris.dev"]) {
+      const hostsOfTigris = ["t3.storage.dev", "t3.storageapi.dev", "fly.storage.tigris.dev"]
+      for (const host of ["storage.googleapis.com", ...hostsOfTigris, "{bucket}.t3.storage.dev"]) {
         const bucket = yield* tryOpen(() => refusal(412, ""), { endpoint: `https://${host}` }, keys, sent)
         expect(yield* bucket.create("a", bytes)).toBe(false)
       }
@@ -133,6 +134,17 @@ describe("a bucket on S3", () => {
       for (const headers of tigris) {
         expect(headers).toMatchObject({ "x-tigris-consistent": "true", "if-none-match": "*" })
       }
+      expect(sent.slice(1).map(({ url }) => url))
+        .toEqual([...hostsOfTigris, "t3.storage.dev"].map((host) => `https://shop.${host}/kv/a`))
+    }))
+
+  it.live("learns the server's time without reading an object", () =>
+    Effect.gen(function*() {
+      const date = "Mon, 04 Jan 2027 10:00:00 GMT"
+      const { bucket } = open(({ url }) =>
+        url.includes("?list-type=2") ? new Response("", { headers: { date } }) : refusal(403, "InvalidObjectState")
+      )
+      expect(yield* bucket.now()).toBe(Date.parse(date))
     }))
 
   it.live("blames a denial by KMS on the key", () =>

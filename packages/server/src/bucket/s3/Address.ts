@@ -1,4 +1,5 @@
 /** Where the requests for a bucket go. */
+import { wantsBucketInHost } from "./Providers.ts"
 
 export interface S3Address {
   readonly bucket: string
@@ -13,15 +14,17 @@ export const isRegion = (text: string): boolean => /^[\w-]{1,64}$/.test(text)
 export const awsDomainOf = (region: string): string => `${region}.amazonaws.com${region.startsWith("cn-") ? ".cn" : ""}`
 
 /**
- * The URL of the bucket, with a slash at its end. AWS gets the bucket's name in the host, unless its certificate would
- * not cover that. Another server gets it in the path, unless the endpoint has it as `{bucket}` in its host.
+ * The URL of the bucket, with a slash at its end. AWS and Tigris get the bucket's name in the host, unless their
+ * certificates would not cover that. Another server gets it in the path, unless its host begins with `{bucket}`.
  */
 export const baseOf = ({ bucket, endpoint }: S3Address, region: string): string => {
+  const fitsHost = /^[a-z0-9-]+$/.test(bucket)
   if (endpoint === null) {
     const host = `s3.${awsDomainOf(region)}`
-    return /^[a-z0-9-]+$/.test(bucket) ? `https://${bucket}.${host}/` : `https://${host}/${bucket}/`
+    return fitsHost ? `https://${bucket}.${host}/` : `https://${host}/${bucket}/`
   }
   const base = endpoint.href.replace(/\/*$/, "/")
+  if (fitsHost && wantsBucketInHost(endpoint)) return base.replace("://", `://${bucket}.`)
   return endpoint.hostname.startsWith("{bucket}.") ? base.replace("{bucket}", bucket) : `${base}${bucket}/`
 }
 

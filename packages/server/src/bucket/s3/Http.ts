@@ -19,10 +19,24 @@ export const variableOf = ({ variables }: Surroundings, ...names: ReadonlyArray<
   names.map((name) => variables[name]?.trim()).find((value) => value !== undefined && value !== "")
 
 /** `fetch` says only "fetch failed", and has the reason in its cause. */
-const reasonOf = (thrown: unknown): string => {
-  if (!isError(thrown)) return describeThrown(thrown)
-  if (thrown.cause !== undefined) return reasonOf(thrown.cause)
-  return "errors" in thrown && Array.isArray(thrown.errors) ? reasonOf(thrown.errors[0]) : thrown.message
+const findRootCause = (thrown: unknown): unknown => {
+  if (!isError(thrown)) return thrown
+  if (thrown.cause !== undefined) return findRootCause(thrown.cause)
+  return "errors" in thrown && Array.isArray(thrown.errors) ? findRootCause(thrown.errors[0]) : thrown
+}
+
+/** OpenSSL's codes for a certificate that no known authority has signed. */
+const unknownAuthority = /SELF_SIGNED_CERT|^UNABLE_TO_(GET_ISSUER_CERT|VERIFY_LEAF_SIGNATURE)/
+
+const describeFailure = (url: URL, thrown: unknown): BucketFailed => {
+  const cause = findRootCause(thrown)
+  const reason = isError(cause) ? cause.message : describeThrown(cause)
+  if (!(isError(cause) && "code" in cause && unknownAuthority.test(String(cause.code)))) {
+    return new BucketFailed({ message: `no answer from ${url.origin} (${reason})`, isTransient: true })
+  }
+  const message = `the certificate of ${url.origin} is not trusted (${reason}): set AWS_CA_BUNDLE to the PEM file of ` +
+    "its certificate authority"
+  return new BucketFailed({ message, isTransient: false })
 }
 
 /** Follows no redirect, which would carry credentials elsewhere. An interruption aborts the request. */
@@ -32,8 +46,7 @@ export const send = (surroundings: Surroundings, url: URL, init: RequestInit): E
       const response = await surroundings.fetch(url.href, { ...init, redirect: "manual", signal })
       return { status: response.status, headers: response.headers, body: new Uint8Array(await response.arrayBuffer()) }
     },
-    catch: (cause) =>
-      new BucketFailed({ message: `no answer from ${url.origin} (${reasonOf(cause)})`, isTransient: true })
+    catch: (cause) => describeFailure(url, cause)
   })
 
 export const textOf = (reply: Reply): string => new TextDecoder().decode(reply.body)

@@ -30,11 +30,15 @@ const google: Provider = {
   ifAbsent: { "x-goog-if-generation-match": "0" }
 }
 
-/** Without this header, Tigris answers reads and decides conditions in the caller's region. */
+/** Tigris has asked for this header for consistent requests. Where the kind of bucket decides that, it does no harm. */
 const tigris: Provider = { ...s3, headers: { "x-tigris-consistent": "true" } }
 
 export const findProvider = (endpoint: URL | null): Provider => {
   const host = endpoint?.hostname ?? ""
   if (host.endsWith(".googleapis.com")) return google
-  return /(^|\.)(tigris\.dev|t3\.storage\.dev)$/.test(host) ? tigris : s3
+  return /(^|\.)(tigris\.dev|t3\.storage(api)?\.dev)$/.test(host) ? tigris : s3
 }
+
+/** True for the endpoints of Tigris, also as Railway offers it. They take the name of a newer bucket only in the host. */
+export const wantsBucketInHost = ({ hostname }: URL): boolean =>
+  /^(fly\.storage\.tigris|t3\.storage(api)?)\.dev$/.test(hostname)

@@ -31,7 +31,7 @@ jobs:
       - uses: mamba-org/setup-micromamba@v3
       - run: |
           micromamba create -y -p "$RUNNER_TEMP/tools" -c conda-forge docker-compose etcd \
-            kubernetes-client=1.34 kubernetes-server=1.34 minio-server
+            kubernetes-client=1.34 kubernetes-server=1.34 minio-server rclone 'seaweedfs>=4.18'
           echo "$RUNNER_TEMP/tools/bin" >> "$GITHUB_PATH"
       # Tests limit nodes in cgroups below their own. With version 2, only processes of the root cgroup can do that.
       - run: |

@@ -54,7 +54,9 @@ const signsOfPrograms = Object.entries({
   "redis-cli": /"redis-cli"/,
   chromium: /chromiumFile/,
   promtool: /hasPromtool/,
-  minio: /MinIO/
+  minio: /MinIO/,
+  weed: /"weed"/,
+  rclone: /"rclone"/
 })
 
 /** The programs without which these files would skip tests. */
@@ -117,6 +119,9 @@ const chaosNeeds: Readonly<Record<string, ReadonlyArray<string>>> = {
   mixed: ["strace"],
   disks: ["strace"],
   platforms: ["minio"],
+  ...Object.fromEntries(
+    [...platformScenarios].flatMap(([name, { s3Program }]) => s3Program ? [[`platforms ${name}`, [s3Program]]] : [])
+  ),
   client: ["nginx"],
   access: ["chromium"],
   "size cold": ["fincore"],

@@ -1,10 +1,11 @@
-/** Starts a real S3 server on loopback, or in a network namespace: MinIO, with random keys and one empty bucket. */
+/** Starts a real S3 server on loopback, or in a network namespace, with random keys and one bucket. */
 import { type ChildProcess, spawnSync } from "node:child_process"
 import { randomBytes } from "node:crypto"
-import { mkdirSync, readFileSync } from "node:fs"
+import { readFileSync } from "node:fs"
 import { join } from "node:path"
 import { drawPort } from "./Ports.ts"
 import { type Command, end, isAlive, readOutput, start } from "./Processes.ts"
+import { type S3Program, s3Recipes } from "./S3Programs.ts"
 import { until, Violation } from "./Waiting.ts"
 
 export interface S3Variables {
@@ -29,20 +30,24 @@ export interface Place {
   readonly address: string
 }
 
-export const hasS3Server = (): boolean => spawnSync("minio", ["--version"], { stdio: "ignore" }).status === 0
+export const hasS3Server = (program: S3Program = "minio"): boolean =>
+  spawnSync(program, [s3Recipes[program].versionArgument], { stdio: "ignore" }).status === 0
 
-export const missingS3Server: string = "minio is not on the PATH; install it with " +
-  "`micromamba create -p DIR -c conda-forge minio-server`, and add DIR/bin to the PATH"
+export const describeMissingS3Server = (program: S3Program = "minio"): string =>
+  `${program} is not on the PATH; install it with ` +
+  `\`micromamba create -p DIR -c conda-forge ${s3Recipes[program].condaPackage}\`, and add DIR/bin to the PATH`
 
-/** With these, MinIO asks for no update, reports to nobody, and opens no second port. */
-const offline = { MINIO_UPDATE: "off", MINIO_CALLHOME_ENABLE: "off", MINIO_BROWSER: "off" } as const
-
-/** Keeps its data and `minio.log` in `directory`, which the caller deletes. It ends with this process at the latest. */
-export const startS3Server = async (directory: string, bucket: string = "shop", place?: Place): Promise<S3Server> => {
-  if (!hasS3Server()) throw new Error(missingS3Server)
+/** Keeps its data and its log in `directory`, which the caller deletes. It ends with this process at the latest. */
+export const startS3Server = async (
+  directory: string,
+  bucket: string = "shop",
+  place?: Place,
+  program: S3Program = "minio"
+): Promise<S3Server> => {
+  if (!hasS3Server(program)) throw new Error(describeMissingS3Server(program))
   const port = await drawPort()
-  const address = `${place?.address ?? "127.0.0.1"}:${port}`
-  const endpoint = `http://${address}`
+  const host = place?.address ?? "127.0.0.1"
+  const endpoint = `http://${host}:${port}`
   const there = (command: Command): Command =>
     place === undefined ? command : ["ip", "netns", "exec", place.namespace, ...command]
   const variables = {
@@ -54,27 +59,13 @@ export const startS3Server = async (directory: string, bucket: string = "shop", 
     AWS_SESSION_TOKEN: "",
     AWS_EC2_METADATA_DISABLED: "true"
   }
-  const data = join(directory, "objects")
-  const log = join(directory, "minio.log")
-  // MinIO takes each folder of its drive for a bucket.
-  mkdirSync(join(data, bucket), { recursive: true })
-  const child = start(
-    there(["minio", "server", data, "--address", address, "--certs-dir", join(directory, "certs"), "--quiet"]),
-    log,
-    {
-      ipc: false,
-      env: {
-        ...offline,
-        MINIO_ROOT_USER: variables.AWS_ACCESS_KEY_ID,
-        MINIO_ROOT_PASSWORD: variables.AWS_SECRET_ACCESS_KEY
-      }
-    }
-  )
-  await until("MinIO is ready", 60_000, async () => {
-    if (!isAlive(child)) throw new Violation(`MinIO has exited:\n${readFileSync(log, "utf8")}`)
-    const url = `${endpoint}/minio/health/cluster`
-    if (place === undefined) return (await fetch(url, { signal: AbortSignal.timeout(2000) })).ok || undefined
-    return readOutput(there(["curl", "--silent", "--fail", "--noproxy", "*", "--max-time", "2", url]))
+  const { AWS_ACCESS_KEY_ID: accessKey, AWS_SECRET_ACCESS_KEY: secretKey } = variables
+  const launch = await s3Recipes[program].prepare({ directory, bucket, host, port, accessKey, secretKey })
+  const log = join(directory, `${program}.log`)
+  const child = start(there(launch.command), log, { ipc: false, env: launch.env })
+  await until(`${program} is ready`, 120_000, () => {
+    if (!isAlive(child)) throw new Violation(`${program} has exited:\n${readFileSync(log, "utf8")}`)
+    return readOutput(there(["curl", "--silent", "--fail", "--noproxy", "*", "--max-time", "5", ...launch.readiness]))
   }, 100)
   return { bucket, port, variables, child, stop: () => end(child) }
 }

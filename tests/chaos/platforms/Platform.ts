@@ -1,5 +1,5 @@
 /** Starts and stops the service as platforms do: on empty disks, at new addresses, and with a grace period. */
-import { type S3Server, until, Violation } from "@distkv/harness"
+import { type S3Program, type S3Server, until, Violation } from "@distkv/harness"
 import { setTimeout as sleep } from "node:timers/promises"
 import { call } from "../replicas/Calls.ts"
 import { patienceMs, type Placement, type Replica } from "../replicas/Fleet.ts"
@@ -10,6 +10,8 @@ import { Relay } from "./Relay.ts"
 export const servicePort = 3000
 
 export interface Scenario {
+  /** Default: MinIO. */
+  readonly s3Program?: S3Program
   readonly description: string
   /** The installed projects that it runs instead of the bundle of `service.ts`. */
   readonly releases?: ReadonlyArray<Release>

@@ -17,6 +17,12 @@ import {
 import type { Scenario } from "./Platform.ts"
 import { recipeScenarios } from "./recipes/Recipes.ts"
 
+const onSeaweed = (scenario: Scenario): Scenario => ({
+  ...scenario,
+  description: `${scenario.description}, on SeaweedFS`,
+  s3Program: "weed"
+})
+
 export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ...recipeScenarios,
   ["recreate", recreate],
@@ -37,5 +43,8 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["thirty", thirty],
   ["cost", cost],
   ["replay", replay],
-  ["gibibyte", gibibyte]
+  ["gibibyte", gibibyte],
+  ["seaweedfs-recreate", onSeaweed(recreate)],
+  ["seaweedfs-railway", onSeaweed(killed(true))],
+  ["seaweedfs-mistake", onSeaweed(mistake)]
 ])

@@ -1,5 +1,5 @@
 /** `npm run chaos -- platforms`: a service without persistent disks survives what platforms do to it. */
-import { bundleProgram, hasS3Server, missingS3Server } from "@distkv/harness"
+import { bundleProgram, describeMissingS3Server, hasS3Server } from "@distkv/harness"
 import { join } from "node:path"
 import { workIn } from "../access/Setup.ts"
 import { bundleService } from "../replicas/Bundle.ts"
@@ -30,7 +30,7 @@ const options = {
 export const platforms = async (args: ReadonlyArray<string>): Promise<void> => {
   const values = readOwnOptions(args, options, help)
   if (values === undefined) return
-  if (!hasS3Server()) throw new UsageError(missingS3Server)
+  if (!hasS3Server()) throw new UsageError(describeMissingS3Server())
   await runSeries("platforms", scenarios, values, async (chosen, directory) => {
     await installReleases(directory, new Set(chosen.flatMap(([, { releases = [] }]) => releases)), values)
     const needsBundles = chosen.some(([, { releases }]) => releases === undefined)

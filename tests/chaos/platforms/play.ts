@@ -5,12 +5,12 @@ import { play } from "../sandbox/Play.ts"
 import { Platform, servicePort } from "./Platform.ts"
 import { scenarios } from "./Scenarios.ts"
 
-await play(scenarios, 15 * 60_000, ({ description, run }, setup: TrialSetup, fail) => {
+await play(scenarios, 15 * 60_000, ({ description, run, s3Program }, setup: TrialSetup, fail) => {
   const trial = new Trial(setup, { description, writePort: servicePort }, fail)
   return {
     run: async () => {
       system("ip", "link", "set", "lo", "up")
-      await run(new Platform(trial, await startS3Server(setup.directory)), trial)
+      await run(new Platform(trial, await startS3Server(setup.directory, "shop", undefined, s3Program)), trial)
       await trial.waitUntilServing()
       await trial.audit()
     },

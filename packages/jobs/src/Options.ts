@@ -79,6 +79,10 @@ export const checkQueueOptions = (options?: QueueOptions): Checked<QueueTerms> =
     }
   })
 
+/** How long a failed job is stored, in milliseconds; undefined for ever. Callers that wait for it get a second. */
+export const findFailedTtl = ({ keepFailed, remember }: QueueTerms): number | undefined =>
+  keepFailed === Infinity ? undefined : Math.max(keepFailed, remember, 1000)
+
 export const checkWorkOptions = (options?: WorkOptions): Checked<WorkTerms> =>
   checkAll<WorkOptions, WorkTerms>(
     options,

@@ -21,6 +21,7 @@ import { describeCause } from "../Failure.ts"
 import type { Job } from "../JobQueueCalls.ts"
 import { describeJobSpan, type JobSpan } from "../JobSpans.ts"
 import { defaultQueuePrefix } from "../Layout.ts"
+import { findFailedTtl } from "../Options.ts"
 import { isPermanent } from "../Permanent.ts"
 import type { JobSource } from "../Producer.ts"
 import { countCompletionOps, type Ending } from "./Ending.ts"
@@ -199,7 +200,7 @@ export class Attempt<A, R> implements Stopping {
     const willRetry = attempts < (element.attempts ?? terms.attempts) && !holds(isPermanent, error)
     const failure = { cause, isHung: !this.over.isOpen() }
     this.parts.report(this.taken, error, cause, willRetry)
-    if (!willRetry) return Effect.succeed({ _tag: "Failed", attempts, ...failure })
+    if (!willRetry) return Effect.succeed({ _tag: "Failed", attempts, ttl: findFailedTtl(terms), ...failure })
     const pause = Math.min(terms.maxBackoff, terms.backoff * 2 ** Math.min(attempts - 1, 64))
     return Effect.map(
       Random.next,

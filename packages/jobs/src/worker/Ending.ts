@@ -27,7 +27,8 @@ interface Unsuccessful {
 
 export type Ending =
   | Completed
-  | { readonly _tag: "Failed"; readonly attempts: number } & Unsuccessful
+  /** The store deletes the job after `ttl` milliseconds, even if its queue has no worker by then. */
+  | { readonly _tag: "Failed"; readonly attempts: number; readonly ttl?: number | undefined } & Unsuccessful
   | { readonly _tag: "Retry"; readonly delayMs: number } & Unsuccessful
   /** The attempt does not count, and the job keeps its place. */
   | { readonly _tag: "Released" }
@@ -35,10 +36,10 @@ export type Ending =
 /** The most operations that a completion has beside those of its commit. */
 export const countCompletionOps = (isKept: boolean): number => isKept ? 6 : 4
 
-const settle = (claim: Claim, stamp: string, kept: Uint8Array | string): Ops => [
+const settle = (claim: Claim, stamp: string, kept: Uint8Array | string, ttl?: number): Ops => [
   Op.delete(readyKey(claim.queue, claim)),
-  Op.set(claim.queue.element + claim.id, stamp),
-  Op.set(`${claim.queue.settled}${stamp}/${claim.id}`, kept)
+  Op.set(claim.queue.element + claim.id, stamp, { ttl }),
+  Op.set(`${claim.queue.settled}${stamp}/${claim.id}`, kept, { ttl })
 ]
 
 const complete = (claim: Claim, { isCustomId, remember }: Element, now: number): Ops => {
@@ -80,7 +81,7 @@ export const listChanges = (claim: Claim, ending: Ending, now: number): Ops => {
   const hung = ending.isHung === true ? [Op.set(findHungKey(claim), claim.claimant, { lease: claim.lease })] : []
   if (ending._tag === "Retry") return [...delay(claim, now + ending.delayMs, cause), ...hung]
   const kept = cause === undefined ? claim.stored : addFailure(claim.stored, { attempts: ending.attempts, cause })
-  return [...settle(claim, stampOf("failed", now), kept), ...hung]
+  return [...settle(claim, stampOf("failed", now), kept, ending.ttl), ...hung]
 }
 
 /** The ending without the dispensable part that the store may have refused. Null if it has no such part. */

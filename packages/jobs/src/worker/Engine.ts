@@ -38,6 +38,8 @@ export interface Taken {
 
 export interface Consumer {
   readonly maxAttempts: number
+  /** How long its failed jobs are stored, in milliseconds. Default: until they are deleted. */
+  readonly failedTtl?: number | undefined
   /** 0 for no limit. */
   readonly maxRunning: number
   readonly countFree: () => number
@@ -196,7 +198,7 @@ export class Engine {
     const consumer = Option.getOrNull(Iterable.findFirst(fetcher.consumers, (one) => one.countFree() > 0))
     if (consumer === null) return { _tag: "Released" }
     const decoded = decodeElement(textOf(claim.stored))
-    const failure = { _tag: "Failed", attempts: claim.attempts - 1 } as const
+    const failure = { _tag: "Failed", attempts: claim.attempts - 1, ttl: consumer.failedTtl } as const
     if (Result.isFailure(decoded)) {
       return { ...failure, cause: `the stored element is damaged or missing: ${decoded.failure.message}` }
     }

@@ -12,7 +12,7 @@ import { acquireSharedLease, observeHandler, PerStore } from "@distkv/core/inter
 import { Effect, Exit, Fiber, FiberSet, Scope } from "effect"
 import type { JobWorker } from "../JobQueueCalls.ts"
 import { defaultQueuePrefix, type StoredQueue } from "../Layout.ts"
-import { checkCloseOptions, type WorkTerms } from "../Options.ts"
+import { checkCloseOptions, findFailedTtl, type WorkTerms } from "../Options.ts"
 import type { JobSource } from "../Producer.ts"
 import { Attempt, type AttemptParts, type Handler, stopMs } from "./Attempt.ts"
 import { findHungKey, nameClaim, warnOfFailedJob } from "./Claim.ts"
@@ -56,6 +56,7 @@ class Worker<A, R> implements AttemptParts<A, R>, Consumer {
   readonly engine: Engine
   readonly timeout: number
   readonly maxAttempts: number
+  readonly failedTtl: number | undefined
   readonly maxRunning: number
   /** A job keeps its slot until its ending is stored. So the next one sees its commit, and results do not pile up. */
   readonly attempts = new Set<Attempt<A, R>>()
@@ -72,6 +73,7 @@ class Worker<A, R> implements AttemptParts<A, R>, Consumer {
     this.fork = fork
     this.timeout = terms.timeout
     this.maxAttempts = source.terms.attempts
+    this.failedTtl = findFailedTtl(source.terms)
     this.maxRunning = terms.maxRunning
     this.fetcher = engine.join(source.queue, this)
     this.fetcher.searchAgain()

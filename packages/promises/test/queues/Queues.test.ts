@@ -18,6 +18,26 @@ const setUp = async (options?: QueueOptions) => {
 }
 
 describe("a queue", { timeout: 120_000 }, () => {
+  // fails-with: failed-jobs-need-a-worker
+  it.each([["1d", 0], [Infinity, 1]] as const)(
+    "without a worker keeps its failed jobs for %s, and a retried one for good",
+    async (keepFailed, failed) => {
+      const { kv, queue, reach } = await setUp({ keepFailed })
+      const worker = queue.work(() => Promise.reject(new Permanent("never")))
+      await queue.addMany([{ id: "left", data: "private" }, { id: "retried", data: "" }])
+      await reach({ failed: 2 })
+      await worker.close()
+      await queue.retry("retried")
+      await kv.advanceTime("23h")
+      await reach({ waiting: 1, failed: 1 })
+      await kv.advanceTime("2h")
+      await reach({ waiting: 1, failed })
+      assert.strictEqual((await queue.get("retried"))?.state, "waiting")
+      const { entries } = await kv.list({ keysOnly: true })
+      assert.lengthOf(entries.filter(({ key }) => key.endsWith("/left")), 2 * failed)
+    }
+  )
+
   it("runs jobs in their order and in the context of work's caller, and leaves only the charts' keys", async () => {
     const { kv, queue, reach } = await setUp()
     const context = new AsyncLocalStorage<string>()

@@ -40,6 +40,32 @@ describe("with countDowntime", () => {
     assert.closeTo(cluster.call("n1", DistKv.use((kv) => kv.get("30"))).expiresInMs!, 10 * minute, 20_000)
   })
 
+  // fails-with: suspend-is-not-counted
+  it.each([1, 2, 3].flatMap((nodes) => [[nodes, "read"], [nodes, "write"], [nodes, "pause"]] as const))(
+    "a suspend of %i nodes counts for the older keys only, if a %s comes first",
+    (nodes, first) => {
+      const cluster = start({ nodes })
+      setKeys(cluster, 10, 600)
+      cluster.run(2000)
+      const leader = cluster.leader()!
+      for (const id of cluster.ids) cluster.node(id).host!.jumpWallClock(480 * minute)
+      if (first === "pause") cluster.run(minute)
+      if (first === "read") assert.deepStrictEqual(listKeys(cluster, leader), ["600"])
+      cluster.call(leader, DistKv.use((kv) => kv.set("new", "", { ttl: 5 * minute, timeout: minute })))
+      cluster.run(minute)
+      assert.deepStrictEqual(listKeys(cluster), ["600", "new"])
+      assert.closeTo(cluster.call("n1", DistKv.use((kv) => kv.get("600"))).expiresInMs!, 120 * minute, 3 * minute)
+    }
+  )
+
+  it.each(["n1", "n2", "n3"])("a clock that jumps ahead on %s ends no key while the cluster runs", (id) => {
+    const cluster = start()
+    setKeys(cluster, 10)
+    cluster.node(id).host!.jumpWallClock(120 * minute)
+    cluster.run(minute)
+    assert.deepStrictEqual(listKeys(cluster), ["10"])
+  })
+
   it.each(["n1", "n2", "n3"])("a clock that jumps ahead on %s ends no key", (id) => {
     const cluster = start()
     setKeys(cluster, 10)

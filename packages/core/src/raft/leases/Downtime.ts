@@ -5,6 +5,9 @@
  * compares that with the earliest clock of a quorum. Two quorums share a voter, so clocks that merely differ add
  * nothing.
  *
+ * A machine that is suspended stops its monotonic clock, and stays the leader. It ends its term when it finds that its
+ * wall clock has jumped, so that the next term counts the gap in the same way.
+ *
  * Invariant (I141): no key ends early, unless the wall clocks of a quorum jump.
  */
 import type { NodeId } from "../../domain/Identity.ts"
@@ -20,15 +23,29 @@ const toleranceMs = 250
 /** Reports that are behind this node's own clock by less than this may only have been slow, so they do not count. */
 const longestDelayMs = 10_000
 
+/** A shorter suspend is not counted, so that small corrections of the clock cause no election. */
+const leastSleepMs = 5000
+
 export class Downtime {
   private readonly node: NodeState
   private readonly notes: NoteWriter
   /** Each member's wall clock less this node's monotonic clock; null if the member does not count downtime. */
   private readonly offsets = new Map<NodeId, number | null>()
+  /** This node's own offset, when it was last found unchanged. */
+  private ownOffset = Number.POSITIVE_INFINITY
 
   constructor(node: NodeState, notes: NoteWriter) {
     this.node = node
     this.notes = notes
+  }
+
+  /** True if this node's wall clock has jumped ahead while keys have a time to live. The term must then end. */
+  hasSlept(): boolean {
+    const { machine, parts } = this.node
+    const offset = parts.wallClock() - parts.clock()
+    if (offset - this.ownOffset > leastSleepMs && machine.ends.timedCount > 0) return true
+    this.ownOffset = offset
+    return false
   }
 
   reported(from: NodeId, wallMs: number | undefined): void {

@@ -115,6 +115,11 @@ export class LeaseKeeper {
     return this.early.length + this.asked.size + this.held.length
   }
 
+  /** True if the term must end, so that the next one counts a suspend of this machine. */
+  get hasSlept(): boolean {
+    return this.downtime !== null && this.downtime.hasSlept()
+  }
+
   /** Answers how long leases last, once a quorum has confirmed that this node leads. */
   take(request: LeaseRequest): void {
     if (!this.hasBegun) return void this.early.push(request)
@@ -131,7 +136,7 @@ export class LeaseKeeper {
   needsBeat(now: number): boolean {
     const { ends, node, storeClock } = this
     return !this.hasBegun || this.inherited !== null || this.due.length > 0 || this.held.length > 0 ||
-      !mayServe(node) || ends.nextDeadline <= storeClock.leaseTime(now) ||
+      !mayServe(node) || this.hasSlept || ends.nextDeadline <= storeClock.leaseTime(now) ||
       node.machine.ends.nextEnd <= storeClock.time(now)
   }
 

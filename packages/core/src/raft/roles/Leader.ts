@@ -101,6 +101,7 @@ export class Leader implements Leadership, RoleBehaviour {
 
   step(message: NodeMessage): void {
     const { node } = this
+    if (this.leases.hasSlept) return node.turn.become("Follower", { redelivers: true })
     switch (message._tag) {
       case "Peer":
         if (mayListen(node, message.envelope)) this.receive(message.envelope)
@@ -357,7 +358,8 @@ export class Leader implements Leadership, RoleBehaviour {
 
   isConfirmedBy(witness: Witness | undefined, now: number): boolean {
     this.silence.noteCall(now)
-    return this.log.isSettled && !this.leases.holdsCalls && this.reads.isConfirmedBy(witness, now)
+    const { leases, log, reads } = this
+    return log.isSettled && !leases.holdsCalls && !leases.hasSlept && reads.isConfirmedBy(witness, now)
   }
 
   get leaseUntil(): number {

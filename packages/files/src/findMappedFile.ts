@@ -3,9 +3,10 @@ import { readFileSync, realpathSync, statSync } from "node:fs"
 import { basename } from "node:path"
 import { loadInstalled } from "./installed/Installed.ts"
 
-/** `MADV_NORMAL` and `MADV_RANDOM`. */
+/** `MADV_NORMAL`, `MADV_RANDOM` and `MADV_DONTNEED`. */
 const normal = 0
 const random = 1
+const notNeeded = 4
 
 /** The memory maps that this process has of one file. */
 export interface MappedFile {
@@ -15,11 +16,14 @@ export interface MappedFile {
   readonly setReadAhead: (isOn: boolean) => void
 }
 
-/**
- * Finds the maps that native code has made of a file, on Linux. Node has no call for `madvise`, so this throws without
- * the optional package `koffi`. It also throws without `/proc`, or if the system does not take the advice.
- */
-export const findMappedFile = (path: string): MappedFile => {
+interface Maps {
+  readonly largestBytes: number
+  /** Returns the error number, or 0. */
+  readonly advise: (advice: number) => number
+}
+
+/** Node has no call for `madvise`, so this throws without the optional package `koffi`, and also without `/proc`. */
+const findMaps = (path: string): Maps => {
   const [real, inode] = [realpathSync(path), String(statSync(path, { bigint: true }).ino)]
   const maps = [...readFileSync("/proc/self/maps", "utf8").matchAll(/^(\w+)-(\w+) \S+ \S+ \S+ (\d+) +(.+)$/gm)]
     // An overlay file system may show another path or another inode.
@@ -28,10 +32,25 @@ export const findMappedFile = (path: string): MappedFile => {
   if (maps.length === 0) throw new Error(`/proc/self/maps does not list ${real}`)
   const koffi = loadInstalled("koffi") as typeof Koffi
   const madvise = koffi.load(null).func("madvise", "int", ["uintptr_t", "size_t", "int"])
-  const advise = (advice: number): boolean => maps.every(({ address, bytes }) => madvise(address, bytes, advice) === 0)
-  if (!advise(normal)) throw new Error(`madvise has failed with error ${koffi.errno()}`)
   return {
-    bytes: Math.max(...maps.map(({ bytes }) => bytes)),
-    setReadAhead: (isOn) => void advise(isOn ? normal : random)
+    largestBytes: Math.max(...maps.map(({ bytes }) => bytes)),
+    advise: (advice) => maps.every(({ address, bytes }) => madvise(address, bytes, advice) === 0) ? 0 : koffi.errno()
   }
 }
+
+const requireSuccess = (errno: number): void => {
+  if (errno !== 0) throw new Error(`madvise has failed with error ${errno}`)
+}
+
+/** Finds the maps that native code has made of a file, on Linux. Throws if the system cannot be advised about them. */
+export const findMappedFile = (path: string): MappedFile => {
+  const { advise, largestBytes } = findMaps(path)
+  requireSuccess(advise(normal))
+  return { bytes: largestBytes, setReadAhead: (isOn) => void advise(isOn ? normal : random) }
+}
+
+/**
+ * Takes the pages of a file's shared maps out of the process's resident memory; they stay in the page cache. No thread
+ * may unmap the file meanwhile, since the advice would clear other memory at that address. Throws as `findMappedFile`.
+ */
+export const releaseMappedFile = (path: string): void => requireSuccess(findMaps(path).advise(notNeeded))

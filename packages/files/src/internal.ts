@@ -2,7 +2,7 @@
 export { codeOf, isInUse, isUnsupported, lacksDescriptors } from "./Cause.ts"
 export { ignoreFile, makeDataDirectory, makeDataDirectorySync } from "./DataDirectory.ts"
 export { holdDirectory } from "./Directories.ts"
-export { findMappedFile, type MappedFile } from "./findMappedFile.ts"
+export { findMappedFile, type MappedFile, releaseMappedFile } from "./findMappedFile.ts"
 export { hideFromChildren } from "./hideFromChildren.ts"
 export { findPlace, loadInstalled, requireFrom } from "./installed/Installed.ts"
 export { lockDescriptor } from "./locks/DescriptorLocks.ts"

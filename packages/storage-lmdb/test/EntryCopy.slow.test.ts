@@ -7,7 +7,7 @@ import { join } from "node:path"
 import { Disk, realDisk } from "../src/io/Disk.ts"
 import { SnapshotFile } from "../src/snapshots/SnapshotFile.ts"
 import { aCheckpoint, openDirectory, someIdentity, temporaryDirectory } from "./directories.ts"
-import { makeViewsOld, waitUntil } from "./space/volumes.ts"
+import { makeViewsOld, openVolume, waitUntil } from "./space/volumes.ts"
 
 const everything = { from: null, to: null, prefix: null, reverse: false, keysOnly: false }
 const keys = 20_000
@@ -59,6 +59,28 @@ describe("a copy of a range", () => {
       writeFileSync(join(directory, "outgoing-1.snapshot"), "left by a crash")
       yield* Effect.scoped(openDirectory({ directory }))
       assert.deepStrictEqual(filesIn(directory), [])
+    }))
+
+  // fails-with: paused-copies-keep-their-files
+  it.live("gives up its file if too many readers have paused, and the one that read last keeps its own", () =>
+    Effect.gen(function*() {
+      const { change, directory, state, write } = yield* openVolume(1000)
+      yield* write(20, "x")
+      const copies = yield* Effect.replicateEffect(state.past!.copy(everything), 6)
+      const countViews = makeViewsOld()
+      yield* change([["other", "1"]])
+      yield* waitUntil(() => filesIn(directory).length === 6 && countViews() === 0)
+      for (const copy of copies) yield* copy!.next
+      yield* change([["other", "2"]])
+      assert.lengthOf(filesIn(directory), 6)
+
+      const readClock = performance.now.bind(performance)
+      const clock = vi.spyOn(performance, "now").mockImplementation(() => readClock() + 3_600_000)
+      onTestFinished(() => clock.mockRestore())
+      yield* change([["other", "3"]])
+      yield* waitUntil(() => filesIn(directory).length === 3)
+      assert.include((yield* Effect.flip(copies[0]!.next)).message, "too many scans have paused")
+      yield* readAll(copies[5]!)
     }))
 
   // fails-with: scan-gives-up-its-view-early

@@ -10,6 +10,10 @@ import type { Task } from "./Task.ts"
 /** `close` ends an endless stream quietly. A finite one fails, so that a part of it is not taken for the whole. */
 export type Length = "endless" | "finite"
 
+/** It stands apart, so that the task keeps no closure from which its iterator can be reached. */
+const openStream = <Input, A>(make: (input: Input) => Stream.Stream<A, Failure>, input: Input) =>
+  Effect.suspend(() => Stream.toPull(make(input)))
+
 const makeIterable = <Options extends Abortable, A, B>(
   runner: Runner,
   length: Length,
@@ -27,8 +31,10 @@ const makeIterable = <Options extends Abortable, A, B>(
       const [signal, rest] = splitSignal(options)
       task = runner.begin(signal)
       task.isEndless = length === "endless"
+      // A stream that is piped to a cancelled response drops its iterator without ending it.
+      if (length === "finite") runner.unreachableScans?.register(elements, task, task)
       try {
-        const opened = await task.run(Effect.suspend(() => Stream.toPull(make(rest))))
+        const opened = await task.run(openStream(make, rest))
         if (isEnd(findFailure(opened))) return
         const pull = unwrap(opened)
         while (true) {
@@ -41,6 +47,7 @@ const makeIterable = <Options extends Abortable, A, B>(
           }
         }
       } finally {
+        runner.unreachableScans?.unregister(task)
         unwrap(await task.stop())
       }
     }

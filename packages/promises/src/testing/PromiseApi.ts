@@ -51,6 +51,7 @@ const makeStart = (modules: Modules): Api["start"] =>
     const runners: Array<Runner> = []
     const openHandle = (): DistKv => {
       const runner = new Runner(fork, fork)
+      runner.unreachableScans = null
       runners.push(runner)
       const handle = makeTwin(started, runner, new Task(fork, undefined))
       return Object.defineProperty(handle, surroundingsKey, { value: makeSurroundings(context, runner) })

@@ -22,6 +22,7 @@ import { LastingView } from "./LastingView.ts"
 import { prepareLmdbFile } from "./LmdbHeader.ts"
 import { openRoot, openTable, type Root } from "./Opening.ts"
 import { ReadAhead } from "./ReadAhead.ts"
+import { ResidentPages } from "./ResidentPages.ts"
 
 /** Methods that are missing in LMDB's types. */
 interface FastReads {
@@ -131,6 +132,7 @@ export class Environment {
     reading(`the ${this.options.name} cannot be read`, () => this.snapshot())
   )
   readonly readAhead: ReadAhead
+  readonly residentPages: ResidentPages
   private readonly root: Root
   private readonly names = new Map<Rows, string>()
   private readonly tables = new Map<string, Rows>()
@@ -157,6 +159,7 @@ export class Environment {
       warn: (message) => options.warn?.(message)
     })
     this.readAhead.resize(this.durableBytes)
+    this.residentPages = new ResidentPages(options.path, (message) => options.warn?.(message))
     hideFromChildren(options.path)
     this.snapshot().done()
     this.unlockReaderTable = lockReaderTable(options.path)

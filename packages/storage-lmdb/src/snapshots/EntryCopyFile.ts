@@ -31,6 +31,10 @@ export class EntryCopyFile {
     this.file = file
   }
 
+  get bytes(): number {
+    return this.file.bytes
+  }
+
   /** Rejects at the disk's reserve, because the log and the state need the rest. */
   async append(entries: ReadonlyArray<Entry>): Promise<void> {
     if (entries.length === 0) return

@@ -13,6 +13,7 @@ import {
 import { Effect, type Scope } from "effect"
 import { cancellable, describeCause, Sequence } from "../io/Failure.ts"
 import type { Volume } from "../space/Volume.ts"
+import { CopyFiles } from "./CopyFiles.ts"
 import { onFile } from "./SnapshotFile.ts"
 import type { HeldView, Reader, View } from "./StateViews.ts"
 import { type Lane, StreamedCopy } from "./StreamedCopy.ts"
@@ -30,6 +31,7 @@ const canRead = ({ compactRevision, revision }: StateMeta, past: View["past"], a
 export class Outgoing {
   private readonly volume: Volume
   private readonly openView: (reader: Reader) => Promise<HeldView>
+  private readonly files: CopyFiles
   private copies = 0
   private readonly lanes = Array.from(
     { length: copyLanes },
@@ -39,6 +41,7 @@ export class Outgoing {
   constructor(volume: Volume, openView: (reader: Reader) => Promise<HeldView>) {
     this.volume = volume
     this.openView = openView
+    this.files = new CopyFiles(volume)
   }
 
   /** Builds a snapshot of the last checkpoint; null if there is none. */
@@ -81,7 +84,7 @@ export class Outgoing {
         view.release()
         return null
       }
-      const copy = new StreamedCopy(view, { scan, at: at === meta.revision ? null : at }, lane, this.volume)
+      const copy = new StreamedCopy(view, { scan, at: at === meta.revision ? null : at }, lane, this.volume, this.files)
       // The next start removes a file that is left.
       yield* Effect.addFinalizer(() => Effect.ignore(Effect.tryPromise(() => copy.close())))
       const read = (bytes: number): EntryCopy["next"] => Effect.tryPromise({ try: copy.read(bytes), catch: failed })

@@ -65,6 +65,7 @@ export class SnapshotEncoder {
     this.after = add(work, this.after)
     if (this.after === null) sections.shift()
     if (sections.length === 0) this.id = work.writer.end()
+    for (const { length } of this.chunks) work.view.tables.residentPages.noteScanned(length)
     return this.chunks.splice(0)
   }
 

@@ -8,6 +8,7 @@ import { type Entry, StorageFailed } from "@distkv/core"
 import type { Sequence } from "../io/Failure.ts"
 import { Turns } from "../io/Turns.ts"
 import type { Volume } from "../space/Volume.ts"
+import type { CopyFiles, CopyInFile } from "./CopyFiles.ts"
 import { EntryCopyFile } from "./EntryCopyFile.ts"
 import { SnapshotFile } from "./SnapshotFile.ts"
 import type { HeldView } from "./StateViews.ts"
@@ -26,23 +27,32 @@ export interface Lane {
   readonly writes: Sequence
 }
 
-export class StreamedCopy {
+export class StreamedCopy implements CopyInFile {
+  readAt: number = performance.now()
   private readonly view: HeldView
   private readonly range: ViewRange
   private readonly lane: Lane
   private readonly volume: Volume
+  private readonly files: CopyFiles
   private moving: Promise<void> | null = null
   private retryAt = Infinity
   /** Null until the file is complete. */
   private file: EntryCopyFile | null = null
   private damage: StorageFailed | null = null
+  /** Set once the file is being removed. */
+  private discarded: { readonly reason: string; readonly removal: Promise<unknown> } | null = null
 
-  constructor(view: HeldView, range: ViewRange, lane: Lane, volume: Volume) {
+  constructor(view: HeldView, range: ViewRange, lane: Lane, volume: Volume, files: CopyFiles) {
     this.view = view
     this.range = range
     this.lane = lane
     this.volume = volume
+    this.files = files
     view.onReview = () => this.considerFile()
+  }
+
+  get fileBytes(): number {
+    return this.file?.bytes ?? 0
   }
 
   /** Begins as `EntryCopy.measure` does. The function returns the next entries, or null after the last one. */
@@ -62,6 +72,8 @@ export class StreamedCopy {
     }
     return async () => {
       while (!isDone) {
+        if (this.discarded !== null) throw new Error(this.discarded.reason)
+        this.readAt = performance.now()
         const piece = await (this.file === null ? this.lane.reads.run(readView) : this.file.read(given))
         if (piece === null) continue
         given += piece.entries.length
@@ -75,7 +87,13 @@ export class StreamedCopy {
   async close(): Promise<void> {
     this.view.release()
     await this.moving
-    await this.file?.remove()
+    this.files.delete(this)
+    await (this.discarded?.removal ?? this.file?.remove())
+  }
+
+  /** Removes the file, so that further reads fail. If that fails, the next start removes it. */
+  discard(reason: string): void {
+    this.discarded = { reason, removal: Promise.allSettled([this.file!.remove()]) }
   }
 
   private considerFile(): void {
@@ -105,6 +123,7 @@ export class StreamedCopy {
       throw cause
     }
     this.file = file
+    this.files.add(this)
     this.view.release()
   }
 }

@@ -50,6 +50,8 @@ export const openRange = (held: HeldView, { at, scan }: ViewRange, wantedBytes =
       bytes += sizeOfRowInline(entry.key.length, entry)
       return bytes < pieceBytes
     }
-    return { entries, isLast: take(add, () => turns.isOverNow()) }
+    const isLast = take(add, () => turns.isOverNow())
+    tables.residentPages.noteScanned(bytes)
+    return { entries, isLast }
   }
 }

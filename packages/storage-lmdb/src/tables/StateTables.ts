@@ -7,6 +7,7 @@ import type { Transaction } from "lmdb"
 import { reading } from "../io/Failure.ts"
 import type { Batch, Environment, Rows } from "../lmdb/Environment.ts"
 import { payingBytes, type ReadAhead } from "../lmdb/ReadAhead.ts"
+import type { ResidentPages } from "../lmdb/ResidentPages.ts"
 import { type FindValue, largeKey } from "./LargeValues.ts"
 
 export type Generation = 0 | 1
@@ -16,6 +17,7 @@ export const otherGeneration = (generation: Generation): Generation => generatio
 export class StateTables {
   readonly generation: Generation
   readonly readAhead: ReadAhead
+  readonly residentPages: ResidentPages
   readonly kv: Rows
   readonly large: Rows
   readonly history: Rows
@@ -36,6 +38,7 @@ export class StateTables {
     const open = (name: string) => reading("the state cannot be read", () => environment.rows(name + suffix))
     this.generation = generation
     this.readAhead = environment.readAhead
+    this.residentPages = environment.residentPages
     this.kv = open("kv")
     this.large = open("large")
     this.values = open("values")

@@ -7,7 +7,7 @@ import { posix } from "node:path"
 type ReadText = (path: string) => string
 
 export interface ContainerMemory {
-  /** The limit at which the kernel kills a process, or `Infinity`. */
+  /** The limit at which the kernel kills or throttles a process, or `Infinity`. */
   readonly limitBytes: number
   /** True if only a cgroup above the process's own has that limit. */
   readonly isInherited: boolean
@@ -51,8 +51,12 @@ const listCgroups = (read: ReadText): Array<string> => {
 const readHardLimit = (directory: string, read: ReadText): string =>
   read(`${directory}/memory.max`) || read(`${directory}/memory.limit_in_bytes`)
 
+/** Above `memory.high`, a process without swap nearly stands still. */
+const readLimit = (directory: string, read: ReadText): number =>
+  Math.min(parseLimit(readHardLimit(directory, read)), parseLimit(read(`${directory}/memory.high`)))
+
 /**
- * Finds the lowest hard limit of the process's cgroup and its ancestors, unless `givenBytes` overrides it.
+ * Finds the lowest limit of the process's cgroup and its ancestors, unless `givenBytes` overrides it.
  * `process.constrainedMemory` misses the limits of ancestors, and takes a reservation for a limit.
  */
 export const findContainerMemory = (
@@ -64,7 +68,7 @@ export const findContainerMemory = (
   const isMachine = (directory: string): boolean => read(`${directory}/cgroup.sane_behavior`) !== ""
   const directories = listCgroups(read)
   const groups = directories.filter((directory) => readHardLimit(directory, read) !== "" && !isMachine(directory))
-    .map((directory) => ({ statFile: `${directory}/memory.stat`, bytes: parseLimit(readHardLimit(directory, read)) }))
+    .map((directory) => ({ statFile: `${directory}/memory.stat`, bytes: readLimit(directory, read) }))
   const [own] = groups
   const given = { limitBytes: givenBytes ?? Infinity, isInherited: false, statFile: own?.statFile }
   if (givenBytes !== undefined || own === undefined) return given
@@ -74,7 +78,7 @@ export const findContainerMemory = (
   if (limitBytes >= machineBytes) return given
   // Of two cgroups with the same limit, the outer one fills first.
   const { statFile } = groups.findLast(({ bytes }) => bytes === limitBytes) ?? groups.at(-1)!
-  return { limitBytes, isInherited: parseLimit(readHardLimit(directories[0]!, read)) > limitBytes, statFile }
+  return { limitBytes, isInherited: readLimit(directories[0]!, read) > limitBytes, statFile }
 }
 
 /** The limit of `ulimit -n`, or `Infinity`. */

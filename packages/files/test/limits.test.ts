@@ -29,7 +29,9 @@ const cases: ReadonlyArray<readonly [string, Files, limit: number, cgroup?: stri
   ["the same limit twice", nested(500, 500), 500, "/g/task"],
   ["a limit above the machine's memory", nested("max", 9000), Infinity, "/g/task/app"],
   ["a cgroup without the controller", version2("/task/app", { "/g/task/memory.max": 500 }), 500, "/g/task", true],
-  ["a namespace and a soft limit", version2("/", { "/g/memory.max": 500, "/g/memory.high": 100 }), 500, "/g"],
+  ["a namespace and a reservation", version2("/", { "/g/memory.max": 500, "/g/memory.low": 100 }), 500, "/g"],
+  ["a lower limit for throttling", version2("/", { "/g/memory.max": 500, "/g/memory.high": 400 }), 400, "/g"],
+  ["only such a limit", version2("/", { "/g/memory.max": "max", "/g/memory.high": 400 }), 400, "/g"],
   ["no readable mounts", { "/proc/self/cgroup": "0::/", "/sys/fs/cgroup/memory.max": 500 }, 500, "/sys/fs/cgroup"],
   [
     "a reservation",

@@ -16,7 +16,13 @@ import { fileURLToPath, pathToFileURL } from "node:url"
 import { setFlagsFromString } from "node:v8"
 import { findInheritedStdio } from "./descriptors.mjs"
 import { findInvalidText } from "./encoding.mjs"
-import { chooseBufferOption, chooseCodeOptions, chooseHeapOptions, chooseStreamingOption } from "./tuning.mjs"
+import {
+  chooseBufferOption,
+  chooseCodeOptions,
+  chooseHeapOptions,
+  chooseStreamingOption,
+  readNamedMemory
+} from "./tuning.mjs"
 
 // Log rotation sends SIGUSR1. Without a handler, Node would open its debugger, which asks for no token.
 if (process.platform !== "win32") process.on("SIGUSR1", () => undefined)
@@ -96,9 +102,10 @@ const runsNodes = ["start", "run", "demo"].includes(command)
 const runsCommand = ["lock", "elect", "run"].includes(command) && process.argv.includes("--")
 const servesRedis = command === "run" || process.env["DISTKV_REDIS"] !== undefined ||
   process.argv.some((argument) => /^--redis(=|$)/.test(argument))
+const memoryLimit = readNamedMemory(process.argv, process.env) ?? process.constrainedMemory?.() ?? 0
 // Redis' keys take about half of a container.
 const v8Options = [
-  ...chooseHeapOptions(givenOptions, (process.constrainedMemory?.() ?? 0) / (servesRedis ? 2 : 1)),
+  ...chooseHeapOptions(givenOptions, memoryLimit / (servesRedis ? 2 : 1)),
   ...chooseCodeOptions(givenOptions, process.versions.node)
 ]
 

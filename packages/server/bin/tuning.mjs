@@ -21,9 +21,27 @@ const ampleBytes = 512e6
 const listNames = (options) => options.map((option) => option.replace(/=.*/s, "").replaceAll("_", "-"))
 
 /**
+ * The limit that `--container-memory`, its earlier name or their variables give, in bytes. The program refuses a wrong
+ * one later, so this returns undefined for it.
+ * @param {ReadonlyArray<string>} args
+ * @param {Readonly<Record<string, string | undefined>>} variables
+ */
+export const readNamedMemory = (args, variables) => {
+  const own = args.slice(0, args.includes("--") ? args.indexOf("--") : undefined).join("\n")
+  /** @param {string} name */
+  const read = (name) =>
+    new RegExp(`^--${name}[=\n](.*)$`, "m").exec(own)?.[1] ||
+    variables[`DISTKV_${name.replaceAll("-", "_").toUpperCase()}`]
+  const text = read("container-memory") || read("redis-container-memory") || ""
+  const [, amount, prefix = "", binary] = /^(\d+(?:\.\d+)?)\s*(?:([kmgt])(i?)b)?$/i.exec(text.trim()) ?? []
+  const power = prefix === "" ? 0 : 1 + "kmgt".indexOf(prefix.toLowerCase())
+  return amount === undefined ? undefined : Number(amount) * (binary ? 1024 : 1000) ** power
+}
+
+/**
  * The options to add to the given ones. They must be set before the heap exists.
  * @param {ReadonlyArray<string>} given
- * @param {number | undefined} memoryLimit The result of `process.constrainedMemory()`: 0 or undefined without a limit.
+ * @param {number | undefined} memoryLimit In bytes: 0 or undefined without a limit.
  */
 export const chooseHeapOptions = (given, memoryLimit) => {
   const names = listNames(given)

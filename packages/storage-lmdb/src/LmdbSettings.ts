@@ -10,6 +10,15 @@ const MiB = 1024 * 1024
 /** An emptied state may still hold half as much: the events just below a cut of the history (`Links.ts`). */
 const leastQuotaBytes = 32 * MiB
 
+/** A smaller number probably lacks its unit, since platforms count this limit in MiB. */
+const leastContainerBytes = 64 * MiB
+const containerExpected = "a size of at least 64MiB, such as 512MiB"
+const containerText: SettingText.Notation<number | string> = SettingText.restricted(
+  SettingText.bytes,
+  containerExpected,
+  (value) => value >= leastContainerBytes
+)
+
 /** Settings that `distkv start` has too, as flags and as environment variables. */
 export const lmdbSettings = {
   /**
@@ -40,6 +49,16 @@ export const lmdbSettings = {
     expected: `a whole number of at least ${leastQuotaBytes}`,
     name: "diskQuota",
     flag: "Accept only deletes when the data takes more disk space than this (default: no quota)"
+  }),
+  /** The container's memory limit, in bytes or as "1GiB", if the platform hides it. Default: that of the cgroup. */
+  containerMemory: Setting.define({
+    value: Schema.UndefinedOr(
+      Schema.Int.check(Schema.isGreaterThanOrEqualTo(leastContainerBytes, { expected: containerExpected }))
+    ),
+    default: undefined,
+    text: containerText,
+    convert: (input) => typeof input === "string" ? SettingText.bytes.parse(input) ?? input : input,
+    flag: "The container's memory limit, if the platform hides it (default: that of the cgroup)"
   })
 }
 

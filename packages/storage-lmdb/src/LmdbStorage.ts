@@ -58,7 +58,8 @@ export const layer = (settings: LmdbSettings): Layer.Layer<LogStore | StateStore
 
 /**
  * The same layer, with settings from Effect's `Config` under the names that `distkv start` uses: `DISTKV_DATA_DIR`
- * (default `./raft`), `DISTKV_MARK_FILE`, `DISTKV_DISK_RESERVE`, `DISTKV_DISK_QUOTA` and `DISTKV_COMMIT_TIMEOUT`.
+ * (default `./raft`), `DISTKV_MARK_FILE`, `DISTKV_DISK_RESERVE`, `DISTKV_DISK_QUOTA`, `DISTKV_CONTAINER_MEMORY` and
+ * `DISTKV_COMMIT_TIMEOUT`.
  */
 export const config: Layer.Layer<LogStore | StateStore, StartError | Config.ConfigError> = Layer.effectContext(
   Effect.flatMap(settingsConfig, (settings) => openForNode(settings))
@@ -114,10 +115,10 @@ const openStores = Effect.fnUntraced(
     settings: Resolved,
     failStop: FailStop
   ): Effect.fn.Return<Context.Context<LogStore | StateStore>, StartError, Scope.Scope> {
-    const [disk, memoryBytes] = [yield* Disk, yield* MemoryBytes]
+    const [disk, memoryBytes] = [yield* Disk, settings.containerMemory ?? (yield* MemoryBytes)]
     yield* requireSync
     yield* requireLmdb
-    yield* Effect.acquireRelease(Effect.sync(holdFileThreads), (release) => Effect.sync(release))
+    yield* Effect.acquireRelease(Effect.sync(() => holdFileThreads(memoryBytes)), (release) => Effect.sync(release))
     yield* started(
       `the directory ${settings.directory} cannot be used`,
       () => settings.existing ? checkDirectory(settings.directory) : makeDataDirectory(settings.directory)

@@ -16,8 +16,12 @@ const send = (request: Request): Promise<unknown> =>
 export const submitJob = (job: Job): void =>
   sharesDescriptors ? (threads ??= new FileThreads()).submit(job) : submitToSharedPool(job)
 
-/** Keeps the threads until the result is called. */
-export const holdFileThreads = (): () => void => (threads ??= new FileThreads()).hold()
+/** Keeps the threads until the result is called. With little memory, fewer of them start. */
+export const holdFileThreads = (memoryBytes: number = Infinity): () => void => {
+  threads ??= new FileThreads()
+  threads.limitMemory(memoryBytes)
+  return threads.hold()
+}
 
 /** Calls the function of `node:fs` that has this name. */
 export const callOnThread = <A = void>(name: string, ...args: ReadonlyArray<unknown>): Promise<A> =>

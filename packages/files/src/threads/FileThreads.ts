@@ -55,7 +55,7 @@ export class FileThreads {
   readonly #closes = new Map<Job, FileThread>()
   readonly #start: () => Promise<FileThread>
   readonly #unusedMs: number
-  readonly #isSparing: boolean
+  #isSparing: boolean
   #isStarting = false
   #isWatching = false
   #holders = 0
@@ -71,6 +71,11 @@ export class FileThreads {
     this.#isSparing = (memoryLimit || Infinity) < sparing.belowBytes
     this.#start = start
     this.#unusedMs = unusedMs
+  }
+
+  /** Takes note of a limit that the container does not show. */
+  limitMemory(bytes: number): void {
+    this.#isSparing ||= bytes < sparing.belowBytes
   }
 
   /** Calls that overlap may run in any order. */

@@ -69,7 +69,7 @@ export interface RedisOptions {
   readonly maxMemory?: number | string | undefined
   /** Which keys are evicted at that limit. Default: `noeviction`, with which commands that add data fail. */
   readonly policy?: "noeviction" | "volatile-lru" | "allkeys-lru" | undefined
-  /** The container's memory limit, in bytes or as "1GiB", if the platform hides it. Default: that of the cgroup. */
+  /** The earlier name of the node's option `containerMemory`, which wins over it. */
   readonly containerMemory?: number | string | undefined
   /** How long commands wait without a quorum. Their connection is then closed without a reply. Default: 30 seconds. */
   readonly outageTimeout?: Duration | undefined
@@ -237,6 +237,8 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly trust?: "file" | "members" | undefined
   /** Accept only deletes when less disk space than this is free, in bytes. Default: 256 MiB. */
   readonly diskReserveBytes?: number | undefined
+  /** The container's memory limit, in bytes or as "1GiB", if the platform hides it. Default: that of the cgroup. */
+  readonly containerMemory?: number | string | undefined
   /** The path of the mark file, which detects outdated data. Default: `mark` in the data directory. */
   readonly markFile?: string | undefined
   /** Other settings of the node, such as limits. */

@@ -55,6 +55,14 @@ it("containerMemory takes the place of the cgroup's limit", async () => {
   assert.strictEqual((await exchange(kv, "CONFIG GET maxmemory")).at(-1), String(78 * MiB))
 })
 
+it.each([
+  { containerMemory: "512MiB", redis: { port: 0 } },
+  { containerMemory: 512 * MiB, redis: { port: 0, containerMemory: "2GiB" } }
+])("so does the node's own option, which wins (%o)", async (options) => {
+  const kv = await openForTest({ ...quick, dataDir: makeDirectory(), ...options })
+  assert.strictEqual((await exchange(kv, "CONFIG GET maxmemory")).at(-1), String(78 * MiB))
+})
+
 it("keys beyond the store's limits outlast a restart, and show in the status and the metrics", async () => {
   const options = { ...quick, dataDir: makeDirectory(), redis }
   const [key, value] = ["k".repeat(5000), Buffer.alloc(3 * MiB, "00ff0d0a80", "hex")]

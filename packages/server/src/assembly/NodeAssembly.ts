@@ -6,6 +6,7 @@ import { SshTransport } from "@distkv/transport-ssh"
 import { Effect, Layer } from "effect"
 import type { HttpListener } from "../http/listener/HttpListener.ts"
 import { listenLocally } from "../local/LocalListener.ts"
+import { givenMemoryLayer } from "../options/ContainerMemory.ts"
 import { mayBeOutdated, type NodePlan, type ServerPlan, settingsOf } from "../plan/ServerPlan.ts"
 import { ownDiskLayer, warnOfFleetingDisk } from "./FleetingDisk.ts"
 
@@ -39,6 +40,8 @@ export const assembleNode = (
       ...options.storage
     })),
     Layer.provide(backupLayer(options, transport.cluster ?? null)),
+    // It also reaches the store in which a backup is replayed.
+    Layer.provide(givenMemoryLayer(options)),
     Layer.tap(() => warnOfFleetingDisk(options.dataDir, settings))
   )
   const node = (options.redis ?? false) === false ? store : Layer.unwrap(

@@ -1,15 +1,12 @@
 /** The settings inside the option `redis`, apart from its address and password. */
 import { Setting, SettingText } from "@distkv/core/internal"
+import { lmdbSettings } from "@distkv/storage-lmdb/internal"
 import { Schema } from "effect"
 
 const policies = ["noeviction", "volatile-lru", "allkeys-lru"] as const
 
 const eventLetters = /^[AKEg$lshzxetd]*$/
 const eventsExpected = "letters of notify-keyspace-events without m and n, such as Ex or KEA"
-
-/** A smaller number probably lacks its unit, since platforms count this limit in MiB. */
-const leastContainerBytes = 64 * 1024 * 1024
-const containerExpected = "a size of at least 64MiB, such as 512MiB"
 
 export const redisSettings = {
   maxMemory: Setting.define({
@@ -27,16 +24,11 @@ export const redisSettings = {
     name: "redisPolicy",
     flag: "With --redis: which keys are evicted at that limit (default: noeviction)"
   }),
-  containerMemory: Setting.define({
-    value: Schema.UndefinedOr(
-      Schema.Int.check(Schema.isGreaterThanOrEqualTo(leastContainerBytes, { expected: containerExpected }))
-    ),
-    default: undefined,
-    text: SettingText.restricted(SettingText.bytes, containerExpected, (value) => value >= leastContainerBytes),
-    convert: (input) => typeof input === "string" ? SettingText.bytes.parse(input) ?? input : input,
+  containerMemory: {
+    ...lmdbSettings.containerMemory,
     name: "redisContainerMemory",
-    flag: "With --redis: the container's memory limit, if the platform hides it (default: that of the cgroup)"
-  }),
+    flag: "With --redis: the earlier name of --container-memory"
+  },
   outageTimeout: Setting.duration({
     minimum: "1 second",
     maximum: "1 hour",

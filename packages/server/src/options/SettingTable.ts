@@ -200,7 +200,8 @@ export const settingTable: ReadonlyArray<SettingRow> = [
   ...toRows("storage.", {
     ...lmdbSettings,
     markFile: { ...lmdbSettings.markFile, alias: "markFile" },
-    reserveBytes: { ...lmdbSettings.reserveBytes, alias: "diskReserveBytes" }
+    reserveBytes: { ...lmdbSettings.reserveBytes, alias: "diskReserveBytes" },
+    containerMemory: { ...lmdbSettings.containerMemory, alias: "containerMemory" }
   }),
   ...toRows("process.", surroundings, () => ({ ways: except("DistKvLayer.config", "distkv/register") }))
 ]

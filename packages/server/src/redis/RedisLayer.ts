@@ -22,6 +22,7 @@ import { Context, Duration, Effect, Layer } from "effect"
 import { totalmem } from "node:os"
 import { type GateOptions, openGate } from "../access/Gate.ts"
 import { offerRedisDetails } from "../access/NodeDetails.ts"
+import { resolveGivenMemory } from "../options/ContainerMemory.ts"
 import { selectExecArgv } from "../options/ExecArgv.ts"
 import type { LocalOptions } from "../options/LocalOptions.ts"
 import type { ServerOptions } from "../options/ServerConfig.ts"
@@ -48,7 +49,7 @@ export const withRedis = <Services>(
     const plan = yield* planRedis(options)
     if (plan === null) return yield* Layer.build(node)
     const { maxMemory, policy } = plan
-    const container = findContainerMemory(plan.containerMemory)
+    const container = findContainerMemory(yield* resolveGivenMemory(options))
     const budget = budgetFor(container.limitBytes)
     const { insecureHttp, insecureRedis = false, rateLimit, settings, tls, trustLoopback } = options
     const pieceBytes = Math.min(largestPieceBytes, settings?.limits?.valueBytes ?? defaultLimits.valueBytes)

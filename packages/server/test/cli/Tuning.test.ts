@@ -2,6 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 
 const tuning: {
+  readonly readNamedMemory: (args: ReadonlyArray<string>, variables: Record<string, string>) => number | undefined
   readonly chooseHeapOptions: (given: ReadonlyArray<string>, memoryLimit: number | undefined) => ReadonlyArray<string>
   readonly chooseCodeOptions: (given: ReadonlyArray<string>, nodeVersion: string) => ReadonlyArray<string>
   readonly chooseBufferOption: (given: ReadonlyArray<string>, nodeVersion: string) => string | undefined
@@ -17,6 +18,15 @@ describe("the options of V8", () => {
     }
     assert.deepStrictEqual(sizes(2 ** 28), ["--max-semi-space-size=8"])
     assert.deepStrictEqual(sizes(2 ** 24), ["--max-semi-space-size=1"])
+  })
+
+  it("go by a limit that a flag or a variable names", () => {
+    const variables = { DISTKV_CONTAINER_MEMORY: "1GiB", DISTKV_REDIS_CONTAINER_MEMORY: "500MB" }
+    assert.strictEqual(tuning.readNamedMemory(["start", "--container-memory", "256MiB"], variables), 2 ** 28)
+    assert.strictEqual(tuning.readNamedMemory(["start", "--container-memory=300000000"], {}), 3e8)
+    assert.strictEqual(tuning.readNamedMemory(["run", "--", "app", "--container-memory=2GB"], variables), 2 ** 30)
+    assert.strictEqual(tuning.readNamedMemory([], { ...variables, DISTKV_CONTAINER_MEMORY: "" }), 5e8)
+    assert.isUndefined(tuning.readNamedMemory(["--container-memory", "plenty"], {}))
   })
 
   it("keep compiled code on the versions of Node that can, unless the user has decided", () => {

@@ -1,7 +1,9 @@
 /** `backup`, `restore`, `verify`, `defrag` and `recover`: commands for data outside a running cluster. */
 import { maxFirstRevision, SettingText } from "@distkv/core/internal"
+import { lmdbSettings } from "@distkv/storage-lmdb/internal"
 import { Effect, Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
+import { givenMemoryLayer } from "../../options/ContainerMemory.ts"
 import { misused } from "../ExitStatus.ts"
 import { count, dataDir, endpoints, Json, orUndefined, timeoutWith, toggle, valued } from "../Flags.ts"
 import { unlessStopped } from "../Signals.ts"
@@ -41,6 +43,10 @@ const target = Argument.String("file").pipe(
 
 const markFile = orUndefined(
   valued("mark-file", SettingText.file, "The node's mark file (default: mark in the data directory)")
+)
+
+const containerMemory = orUndefined(
+  valued("container-memory", lmdbSettings.containerMemory.text, lmdbSettings.containerMemory.flag!)
 )
 
 const minRevision = orUndefined(valued(
@@ -92,6 +98,7 @@ export const restoreCommand = Command.make("restore", {
     "With --from-etcd, do not check the file's SHA-256; a copy of member/snap/db has none",
     "none"
   ),
+  containerMemory,
   file
 }, (flags) =>
   Effect.gen(function*() {
@@ -108,7 +115,7 @@ export const restoreCommand = Command.make("restore", {
       : flags.fromEtcd
       ? (yield* Effect.promise(() => import("../offline/etcd/restoreFromEtcd.ts"))).restoreFromEtcd
       : (yield* Effect.promise(() => import("../offline/restore.ts"))).restore
-    yield* unlessStopped(restore({ ...flags, json: yield* Json }))
+    yield* Effect.provide(unlessStopped(restore({ ...flags, json: yield* Json })), givenMemoryLayer(flags))
   })).pipe(
     Command.withDescription("Create the first node of a new cluster from a backup; requires a directory without data"),
     Command.withExamples([
@@ -162,6 +169,7 @@ export const recoverCommand = Command.make("recover", {
   minRevision,
   at: orUndefined(valued("at", time, "With a URL, go back to the state at this time (default: the latest)", "none")),
   atRevision: count("at-revision", 1, "With a URL, go back to the state at this revision", "none"),
+  containerMemory,
   timeout: timeoutWith("Has no effect; kept for compatibility"),
   url: optional("url", "A continuous backup: declare its cluster dead instead, so that empty replicas start from it")
 }, ({ at, atRevision, url, ...flags }) =>
@@ -189,7 +197,7 @@ export const recoverCommand = Command.make("recover", {
     }
     const { recover } = yield* Effect.promise(() => import("../offline/recover.ts"))
     yield* unlessStopped(recover({ ...flags, json: yield* Json }))
-  })).pipe(
+  }).pipe(Effect.provide(givenMemoryLayer(flags)))).pipe(
     Command.withDescription(
       "Create a new cluster from this node's data, after the quorum of the old one is permanently lost"
     )

@@ -73,7 +73,7 @@ const codeSettings = {
     default: null,
     text: SettingText.oneOf("segments", "lmdb")
   }),
-  /** The size of a segment file in bytes, from 64 KiB to 1 GiB. Default: 16 MiB. */
+  /** The size of a segment file in bytes, from 64 KiB to 1 GiB. The first few are smaller. Default: 16 MiB. */
   segmentBytes: Setting.define({
     value: Schema.Int.check(Schema.isBetween({ minimum: MiB / 16, maximum: 1024 * MiB })),
     default: 16 * MiB,

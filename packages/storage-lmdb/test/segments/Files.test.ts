@@ -35,6 +35,28 @@ describe("segments in a real directory", () => {
         await again.close()
       })))
 
+  it.effect("begin small, and grow to their full size", () =>
+    Effect.flatMap(temporaryDirectory, (directory) =>
+      Effect.promise(async () => {
+        const files = await filesIn(directory)
+        const listKibibytes = async () =>
+          await Promise.all(
+            (await files.list()).toSorted().map(async (name) => (await stat(join(directory, name))).size / 1024)
+          )
+        const first = await SegmentLog.open(files, 1024 * 1024)
+        await first.claim(someIdentity.incarnation, hardState(1, "n1"))
+        await first.close()
+        assert.deepStrictEqual(await listKibibytes(), [256, 512])
+        const entries = noOps(1, 1, 60_000)
+        // Each close waits for the next segment, so that the full one never grows instead.
+        for (let at = 0; at < entries.length; at += 6000) {
+          const log = await SegmentLog.open(await filesIn(directory), 1024 * 1024)
+          await log.write({ hardState: null, base: null, reset: false, entries: entries.slice(at, at + 6000) })
+          await log.close()
+        }
+        assert.deepStrictEqual((await listKibibytes()).slice(0, 4), [256, 512, 1024, 1024])
+      })))
+
   it.effect("are synced after each write on macOS, because synchronous writes may stay in the drive's cache", () =>
     Effect.flatMap(temporaryDirectory, (directory) =>
       Effect.promise(async () => {

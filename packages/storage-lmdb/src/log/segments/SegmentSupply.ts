@@ -20,6 +20,9 @@ const atOnce: RetryOptions = { waitMs: 0 }
 /** A file that is in use is reported after this many refusals in a row, because a few are normal. */
 const warnAtRefusals = 8
 
+/** The size of the first segment. Each further one has twice the size, so that a new node is small and starts sooner. */
+const firstBytes = 256 * 1024
+
 export class SegmentSupply {
   /** Unneeded segments, oldest first. */
   readonly freed: Array<OpenSegment> = []
@@ -36,9 +39,10 @@ export class SegmentSupply {
 
   /** After a shortage, call it again with the same number. */
   async make(number: number, mayReuse: boolean): Promise<OpenSegment> {
-    const { bytes, files } = this
+    const { files } = this
+    const bytes = Math.min(this.bytes, firstBytes * 2 ** (number - 1))
     if (this.unnamed === null) {
-      const spare = mayReuse ? await this.takeSpare() : undefined
+      const spare = mayReuse && bytes === this.bytes ? await this.takeSpare() : undefined
       const file = spare ?? await files.create(unfinished, bytes).catch(markShortage)
       this.unnamed = { head: newHead(number), name: segmentName(number), file, bytes }
       const head = encodeHead(this.unnamed.head)

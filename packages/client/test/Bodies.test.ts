@@ -16,7 +16,7 @@ describe("the decoders of bodies", () => {
     assert.include(tooMany(parseTxn, "if", 1001), "if has 1001 guards, and the limit is 1000")
     assert.include(tooMany(parseTxn, "then", 1001), "then has 1001 operations")
     assert.include(tooMany(parseTxn, "else", 1001), "else has 1001 operations")
-    assert.include(tooMany(parseSetMany, "entries", 1001), "1 to 1000 keys, not 1001")
+    assert.include(tooMany(parseSetMany, "entries", 1001), "at most 1000 keys, not 1001")
     assert.include(tooMany(parseWatchMany, "watches", 10_001), "1 to 10000 watches")
   })
 

@@ -71,7 +71,7 @@ const setMany = HttpApiEndpoint.put("setMany", "/v1/kv", {
   error: [...writeFailures, problem(415)]
 }).annotate(
   OpenApi.Description,
-  "Sets 1 to 1,000 keys atomically, at one revision. Values are base64. The body can have up to 4 MiB."
+  "Sets up to 1,000 keys atomically, at one revision. Values are base64. The body can have up to 4 MiB."
 )
 
 const remove = HttpApiEndpoint.delete("delete", "/v1/kv/:key", {

@@ -31,7 +31,7 @@ export const parseSetMany = (
 ): Result.Result<ReadonlyArray<readonly [key: string, value: Uint8Array]>, InvalidRequest> =>
   Result.flatMap(parseList(text, "entries", entriesShape), (list) => {
     if (list.length > maxWideTxnOperations) {
-      return invalid(`one call sets 1 to ${maxWideTxnOperations} keys, not ${list.length}`)
+      return invalid(`one call sets at most ${maxWideTxnOperations} keys, not ${list.length}`)
     }
     const entries = decodeEntries(list)
     return Result.isFailure(entries)

@@ -11,7 +11,8 @@ import {
   millisOf,
   monotonicNow,
   Op,
-  type ReadOptions
+  type ReadOptions,
+  type Revision
 } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
 import type { Failure } from "../calls/Link.ts"
@@ -43,6 +44,10 @@ export const getMany = (
     const deadline = (yield* monotonicNow) +
       millisOf(options.timeout ?? defaultTimeoutMs)
     const left = Effect.map(monotonicNow, (now) => Math.max(1, Math.floor(deadline - now)))
+    if (keys.length === 0) {
+      const { revision } = yield* perform(asker, () => Store.txn({ then: [] }, undefined), yield* left)
+      return { entries: [], revision: options.atRevision as Revision ?? revision, consistency: "linearizable" }
+    }
     if (keys.length > 1 && suitsTxn(options)) {
       const reads = () => Store.txn({ then: keys.map((key) => Op.get(key)) }, undefined)
       const txn = yield* Effect.result(perform(asker, reads, yield* left))

@@ -84,8 +84,8 @@ export const atOf = (options: AtRevision | undefined): Checked<Revision | null> 
   checkRevision("atRevision", options?.atRevision, 0)
 
 export const keysOf = (keys: ReadonlyArray<string>): Checked<ReadonlyArray<Key>> => {
-  if (!Array.isArray(keys) || keys.length === 0 || keys.length > maxWideTxnOperations) {
-    return invalid(`one call reads 1 to ${maxWideTxnOperations} keys`)
+  if (!Array.isArray(keys) || keys.length > maxWideTxnOperations) {
+    return invalid(`one call reads an array of at most ${maxWideTxnOperations} keys`)
   }
   const checked: Array<Key> = []
   for (const key of keys) {

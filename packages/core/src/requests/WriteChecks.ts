@@ -80,8 +80,8 @@ export const setManyCommand = (
   if (!Array.isArray(entries) || entries.findIndex((entry) => !Array.isArray(entry) || entry.length !== 2) >= 0) {
     return invalid("entries must be an array of [key, value] pairs")
   }
-  if (entries.length === 0 || entries.length > maxWideTxnOperations) {
-    return invalid(`one call sets 1 to ${maxWideTxnOperations} keys, not ${entries.length}`)
+  if (entries.length > maxWideTxnOperations) {
+    return invalid(`one call sets at most ${maxWideTxnOperations} keys, not ${entries.length}`)
   }
   const puts: Array<{ readonly key: Key; readonly value: Uint8Array }> = []
   const seen = new Set<string>()

@@ -152,6 +152,15 @@ const manyLaws: ReadonlyArray<DistKvLaw> = [
       yield* expectEqual("later", [later.revision, later.consistency], [minRevision, "stale"])
       yield* expectEqual("its entries", later.entries.map((entry) => entry && text(entry.value)), ["2", "4", "3", "2"])
     })),
+  law("an empty batch reads and changes nothing", (kv, start) =>
+    Effect.gen(function*() {
+      yield* kv.set("a", "1")
+      yield* expectEqual("setMany", yield* kv.setMany([]), { revision: start + 1 })
+      yield* kv.set("a", "2")
+      const [now, before] = [yield* kv.getMany([]), yield* kv.getMany([], { atRevision: start + 1 })]
+      yield* expectEqual("getMany", [now.entries, now.revision], [[], start + 2])
+      yield* expectEqual("in the past", [before.entries, before.revision], [[], start + 1])
+    })),
   law("several keys may have 16 MiB together", (kv) =>
     Effect.gen(function*() {
       yield* kv.set("a", new Uint8Array(1024 * 1024))

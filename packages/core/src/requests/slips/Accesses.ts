@@ -65,7 +65,8 @@ export const storeCalls: CallTable = {
     delete: describeWrite,
     modify: describeWrite,
     increment: describeWrite,
-    setMany: (entries: ReadonlyArray<readonly [string, unknown]>) => describeWrite(entries[0]![0]),
+    setMany: (entries: ReadonlyArray<readonly [string, unknown]>) =>
+      entries.length === 0 ? describeRead([]) : describeWrite(entries[0]![0]),
     deleteRange: describeRangeDelete,
     txn: describeTxn
   }

@@ -33,4 +33,5 @@ export const findTakeoverMs = (tail: Link, ownMs: number | null): number | null 
 export const describeRecovery = ({ commandPrefix = "", url }: Bucket): string =>
   `run: ${commandPrefix}distkv recover ${url} --force-new-cluster`
 
-export const howToDeclareDead = (bucket: Bucket): string => `If it is gone for good, ${describeRecovery(bucket)}`
+export const howToDeclareDead = (bucket: Bucket): string =>
+  `If it is gone for good, and you accept the loss of the writes that the backup lacks, ${describeRecovery(bucket)}`

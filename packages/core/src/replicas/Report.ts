@@ -24,7 +24,8 @@ export const describeRemedy = (
   const silentMs = parts.clock() - Math.max(election.leaderContactAt, election.startedAt)
   if (silentMs < recoveryAfter * parts.electionTimeout) return start
   return `${start}. If those disks are lost, stop all replicas, run distkv recover --force-new-cluster on the member ` +
-    "with the newest data or restore a backup, start that replica, and then the others with empty directories"
+    "with the newest data or restore a backup, start that replica, and then the others with empty directories. " +
+    "That loses all writes that the member or the backup lacks, even acknowledged ones"
 }
 
 /**

@@ -1,7 +1,7 @@
 /** The members with their role, health and lag. */
 import type { VNode } from "preact"
-import { duration, plural } from "../model/Format.ts"
-import { healthOf, toneOf } from "../model/Health.ts"
+import { plural } from "../model/Format.ts"
+import { describeContact, healthOf, toneOf } from "../model/Health.ts"
 import { nameRole } from "../model/Replicas.ts"
 import type { Cluster, Member } from "../model/Wire.ts"
 import { Table } from "../ui/Layout.tsx"
@@ -16,7 +16,7 @@ export const Members = ({ cluster }: { readonly cluster: Cluster }): VNode => (
     columns={["Member", "Role", "Health", "Lag", "Last contact", "Version"]}
     empty="This node knows no members yet."
     rows={cluster.members.map((member) => {
-      const { address, id, lag, lastContactMs, role, version } = member
+      const { address, id, lag, role, version } = member
       const health = healthOf(member, cluster)
       const href = id === cluster.nodeId ? undefined : dashboardOf(member)
       return {
@@ -30,7 +30,7 @@ export const Members = ({ cluster }: { readonly cluster: Cluster }): VNode => (
           <Badge tone={role === "leader" ? "accent" : "plain"}>{nameRole(member, cluster)}</Badge>,
           <Badge tone={toneOf[health]} dot>{health}</Badge>,
           lag === null ? "–" : plural(lag, "entry", "entries"),
-          lastContactMs === null || role === "leader" ? "–" : `${duration(lastContactMs)} ago`,
+          describeContact(member, cluster),
           version ?? "–"
         ]
       }

@@ -5,6 +5,7 @@ import type { ComponentChildren, VNode } from "preact"
 import { useState } from "preact/hooks"
 import { callQueues } from "../api/Queues.ts"
 import { count, visible } from "../model/Format.ts"
+import { unlessFailed } from "../state/Polling.ts"
 import { mayWrite } from "../state/Session.ts"
 import { Table } from "../ui/Layout.tsx"
 import { Progress } from "../ui/Notices.tsx"
@@ -72,7 +73,10 @@ export const JobList = (
       {loaded.value !== undefined && (
         <Table
           columns={["Id", "Payload", timeTitles[state], "Attempts", ""]}
-          empty={loaded.value.next === null && total === 0 ? `No ${state} jobs.${hint}` : "None on this page."}
+          empty={unlessFailed(
+            loaded,
+            loaded.value.next === null && total === 0 ? `No ${state} jobs.${hint}` : "None on this page."
+          )}
           rows={jobs.map((job) => ({ id: job.id, cells: toCells(job, offer(`Select ${job.id}`, [job.id])) }))}
         />
       )}

@@ -6,7 +6,7 @@ import { coloured } from "../keys/ValueView.tsx"
 import { dateAndClock, duration, visible } from "../model/Format.ts"
 import { indentedTokens, jsonFlaw } from "../model/Value.ts"
 import type { Place } from "../state/Place.ts"
-import { usePolled } from "../state/Polling.ts"
+import { unlessFailed, usePolled } from "../state/Polling.ts"
 import { Card, Facts, Table } from "../ui/Layout.tsx"
 import { Badge, Progress } from "../ui/Notices.tsx"
 import { JobButtons } from "./Changes.tsx"
@@ -70,7 +70,9 @@ export const JobPage = ({ place: { key: id, name } }: { readonly place: Place })
   return (
     <>
       <Progress of={loaded} />
-      {loaded.value === null ? <p class="card empty">{missing}</p> : loaded.value && <Job job={loaded.value} />}
+      {loaded.value === null
+        ? unlessFailed(loaded, <p class="card empty">{missing}</p>)
+        : loaded.value && <Job job={loaded.value} />}
     </>
   )
 }
@@ -103,7 +105,7 @@ export const SearchPage = ({ place: { key } }: { readonly place: Place }): VNode
       aside={rows?.length === 0 && <a href={linkToJobs({ name: key })}>Open the queue of this name</a>}
     >
       <Progress of={loaded} />
-      {rows && <Table columns={["Queue", "Payload", "State"]} empty={missing} rows={rows} />}
+      {rows && <Table columns={["Queue", "Payload", "State"]} empty={unlessFailed(loaded, missing)} rows={rows} />}
     </Card>
   )
 }

@@ -6,7 +6,7 @@ import { listConditions } from "../../src/http/inspection/JobStates.ts"
 import { count, duration, plural, visible } from "../model/Format.ts"
 import { mount } from "../state/Mount.ts"
 import { useStore } from "../state/Store.ts"
-import { survey } from "../state/Survey.ts"
+import { type Survey, survey } from "../state/Survey.ts"
 import { Filter, Pager } from "../ui/Controls.tsx"
 import { Card, Table } from "../ui/Layout.tsx"
 import { Badge, Failure } from "../ui/Notices.tsx"
@@ -76,6 +76,21 @@ const toCells = (queue: QueueReport, completed: number | undefined): Array<Compo
   ]
 }
 
+/** Only a complete survey shows that there are no queues. */
+const emptyTexts: Readonly<Record<Survey["progress"], string>> = {
+  reading: "Loading…",
+  complete: "No queues. A queue is listed while it has jobs, and for an hour after its last one.",
+  failed: "The queues cannot be read now. This page keeps trying.",
+  closed: "The queues cannot be shown."
+}
+
+const describeTotal = (queues: ReadonlyArray<QueueReport>, progress: Survey["progress"]): string => {
+  const unfinished = queues.reduce((sum, { delayed, running, waiting }) => sum + waiting + delayed + running, 0)
+  const total = `${plural(unfinished, "unfinished job")} in ${plural(queues.length, "queue")}`
+  if (progress === "complete") return total
+  return queues.length === 0 ? "" : `${total} ${progress === "reading" ? "so far" : "when last read"}`
+}
+
 export const Overview = (): VNode => {
   const { error, problems, progress, queues: stored, schedules } = useStore(survey)
   const activity = useActivity()
@@ -85,17 +100,11 @@ export const Overview = (): VNode => {
   const byName = new Map([...drained, ...stored].map((queue) => [queue.name, queue]))
   for (const { name } of schedules) byName.delete(`cron/${name}`)
   const queues = [...byName.values()]
-  const unfinished = queues.reduce((sum, { delayed, running, waiting }) => sum + waiting + delayed + running, 0)
-  const note = `${plural(unfinished, "unfinished job")} in ${plural(queues.length, "queue")}${
-    progress === "reading" ? " so far" : ""
-  }`
   const showQueues = (some: ReadonlyArray<QueueReport>) => (
     <div class="queue-table">
       <Table
         columns={["Queue", "Waiting", "Delayed", "Running", "Failed", "Done in 1 h", "Longest wait", ""]}
-        empty={progress === "reading"
-          ? "Loading…"
-          : "No queues. A queue is listed while it has jobs, and for an hour after its last one."}
+        empty={queues.length > 0 && progress === "complete" ? "No queue has such a name." : emptyTexts[progress]}
         rows={some.map((queue) => ({ id: queue.name, cells: toCells(queue, completed.get(queue.name)) }))}
       />
     </div>
@@ -104,8 +113,8 @@ export const Overview = (): VNode => {
     <>
       <Failure error={error} />
       <Problems of={problems} />
-      <ActivityCharts of={activity} />
-      <NamedList title="Queues" note={note} items={queues} show={showQueues} />
+      {(error === undefined || activity.value !== undefined) && <ActivityCharts of={activity} />}
+      <NamedList title="Queues" note={describeTotal(queues, progress)} items={queues} show={showQueues} />
       {schedules.length > 0 && (
         <NamedList title="Schedules" items={schedules} show={(some) => <ScheduleTable of={some} />} />
       )}

@@ -6,7 +6,7 @@ import { count, duration, visible } from "../model/Format.ts"
 import { fromBase64, toEditable } from "../model/Value.ts"
 import type { Entry } from "../model/Wire.ts"
 import { linkTo } from "../state/Place.ts"
-import { usePolled } from "../state/Polling.ts"
+import { unlessFailed, usePolled } from "../state/Polling.ts"
 import { mayWrite } from "../state/Session.ts"
 import { useStore } from "../state/Store.ts"
 import { useFocus } from "../ui/Controls.tsx"
@@ -65,7 +65,8 @@ export const KeyDetail = ({ name }: { readonly name: string }): VNode => {
         <Progress of={loaded} />
         {entry !== null && <Facts of={factsOf(entry)} />}
         {draft === undefined && entry !== null && <ValueView entry={entry} />}
-        {draft === undefined && current?.entry === null && <p class="empty">This key does not exist.</p>}
+        {draft === undefined && current?.entry === null &&
+          unlessFailed(loaded, <p class="empty">This key does not exist.</p>)}
         {draft !== undefined && current !== undefined && (
           <Editor name={name} draft={draft} onChange={change} onClose={close}>
             <DraftNotes draft={draft} entry={entry} onChange={change} />

@@ -4,7 +4,7 @@ import { useState } from "preact/hooks"
 import { browse, type KeyPage, type Row, type Search, search } from "../api/Browse.ts"
 import { plural, visible } from "../model/Format.ts"
 import { linkTo } from "../state/Place.ts"
-import { usePolled } from "../state/Polling.ts"
+import { unlessFailed, usePolled } from "../state/Polling.ts"
 import { Pager } from "../ui/Controls.tsx"
 import { Icon } from "../ui/Icons.tsx"
 import { Badge, Progress } from "../ui/Notices.tsx"
@@ -57,7 +57,7 @@ export const KeyPages = ({ filter, prefix, selected }: Selection & { readonly fi
     <>
       <Progress of={loaded} />
       {rows !== undefined && rows.length > 0 && <KeyRows prefix={prefix} selected={selected} rows={rows} />}
-      {isFolder && rows?.length === 0 && <p class="empty">No keys here.</p>}
+      {isFolder && rows?.length === 0 && unlessFailed(loaded, <p class="empty">No keys here.</p>)}
       {searched !== undefined && (
         <p class="hint" role="status">
           {plural(rows?.length ?? 0, "match", "matches")} in{" "}

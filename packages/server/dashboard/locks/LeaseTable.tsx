@@ -6,7 +6,7 @@ import { duration, plural, visible } from "../model/Format.ts"
 import type { Lease } from "../model/Wire.ts"
 import { mount } from "../state/Mount.ts"
 import { linkToKey } from "../state/Place.ts"
-import { usePolled } from "../state/Polling.ts"
+import { unlessFailed, usePolled } from "../state/Polling.ts"
 import { rights } from "../state/Session.ts"
 import { Filter, Pager } from "../ui/Controls.tsx"
 import { Card, Table } from "../ui/Layout.tsx"
@@ -46,7 +46,7 @@ export const LeaseTable = (): VNode => {
       {leases !== undefined && (
         <Table
           columns={["Lease", "Owner", "Time left", "Keys"]}
-          empty="No leases found."
+          empty={unlessFailed(loaded, "No leases found.")}
           rows={leases.map(({ id, keys, owner, remainingMs, ttl }) => ({
             id,
             cells: [

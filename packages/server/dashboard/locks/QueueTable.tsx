@@ -6,7 +6,7 @@ import { dateAndClock, visible } from "../model/Format.ts"
 import { type Contender, type Holder, type Queue, queuesOf } from "../model/Queues.ts"
 import { preview } from "../model/Value.ts"
 import { linkTo, linkToKey } from "../state/Place.ts"
-import { usePolled } from "../state/Polling.ts"
+import { unlessFailed, usePolled } from "../state/Polling.ts"
 import { allowedBelow, mayList } from "../state/Session.ts"
 import { useStore } from "../state/Store.ts"
 import { Filter } from "../ui/Controls.tsx"
@@ -60,7 +60,7 @@ export const QueueTable = ({ kind }: { readonly kind: "lock" | "election" }): VN
       {loaded.value !== undefined && (
         <Table
           columns={["Name", kind === "lock" ? "Held by" : "Leader", "Fencing token", "Waiting"]}
-          empty={`No ${kind}s found${mayList(`${kind}/`) ? "" : " within your prefixes"}.`}
+          empty={unlessFailed(loaded, `No ${kind}s found${mayList(`${kind}/`) ? "" : " within your prefixes"}.`)}
           rows={loaded.value.queues.map(({ holders, name, prefix, waiting }) => ({
             id: name,
             cells: [

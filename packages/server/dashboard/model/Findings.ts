@@ -2,17 +2,21 @@
 import { findBackupTrouble } from "./Backup.ts"
 import { advice, bad, type Finding, warn } from "./Finding.ts"
 import { duration, plural, size } from "./Format.ts"
-import { healthOf } from "./Health.ts"
+import { type Health, healthOf } from "./Health.ts"
 import { describeOverload } from "./Overload.ts"
 import { findOtherProblem } from "./Redis.ts"
-import { findCriticalZones, findOtherClusters, findWait, keepsVoters } from "./Replicas.ts"
+import { findCriticalZones, findOtherClusters, keepsVoters } from "./Replicas.ts"
 import { type Terms, termsFor } from "./Terms.ts"
 import type { Cluster, Counters, Member } from "./Wire.ts"
 
 const replace = (id: string): string => `\`distkv member remove ${id}\`, and join a new node with an empty directory.`
 
 const regainQuorum = "Restart the missing nodes or repair the network: no acknowledged write is lost. Only if most " +
-  "voters are gone for good, stop all nodes, and run `distkv recover --force-new-cluster` on the most up-to-date one."
+  "voters are gone for good, stop all nodes, and run `distkv recover --force-new-cluster` on the most up-to-date one. " +
+  "That loses all writes that that node lacks, even acknowledged ones."
+
+const shouldSurviveFailure = ({ members, replica }: Cluster): boolean =>
+  Math.max(members.filter((member) => member.voter).length, replica?.expect ?? 0) >= 3
 
 function* ofQuorum(cluster: Cluster, terms: Terms): Generator<Finding> {
   const { failureTolerance, leader, members, nodeId, replica } = cluster
@@ -34,17 +38,12 @@ function* ofQuorum(cluster: Cluster, terms: Terms): Generator<Finding> {
     )
   } else if (failureTolerance === null) {
     yield warn(`The leader ${leader} does not report`, "If this lasts, check its load, its version and the network.")
-  } else if (Math.max(voters.length, replica?.expect ?? 0) < 3) {
+  } else if (!shouldSurviveFailure(cluster)) {
     yield advice(
       `With ${plural(voters.length, "voter")}, the cluster survives no failure`,
       keepsVoters(cluster)
         ? `Run three replicas with ${terms.expectThree} to survive the loss of one.`
         : `Run three voters to survive the loss of one. ${terms.addVoters}`
-    )
-  } else if (failureTolerance === 0) {
-    yield warn(
-      "One more failure stops the cluster",
-      "Do not restart or upgrade a healthy voter until the others are back."
     )
   }
 }
@@ -78,6 +77,35 @@ function* ofMember(member: Member, cluster: Cluster): Generator<Finding> {
   }
 }
 
+const lastFailure = "One more failure stops the cluster"
+const spareVoters = "Do not restart or upgrade a healthy voter until the others are back."
+
+/**
+ * One cause gives one finding. So what a replica lacks, and that no more voter may fail, are added to the finding of an
+ * unhealthy voter, if there is one. Without a leader, the finding of the quorum has the replica's report.
+ */
+function* ofMembers(members: ReadonlyArray<Member>, cluster: Cluster): Generator<Finding> {
+  const { failureTolerance, leader, nodeId, ready, replica } = cluster
+  const waiting = leader === null ? undefined : replica?.waiting ?? undefined
+  const isJoining = waiting !== undefined && ready?.member === false
+  if (isJoining) yield warn(`${nodeId} is waiting`, "", waiting)
+  const lack = isJoining ? undefined : waiting
+  const isAtRisk = leader !== null && failureTolerance === 0 && shouldSurviveFailure(cluster)
+  const risk = isAtRisk ? ` ${lastFailure}. ${spareVoters}` : ""
+  const findVoter = (...states: ReadonlyArray<Health>): Member | undefined =>
+    members.find((member) => member.voter && states.includes(healthOf(member, cluster)))
+  const cause = findVoter("unreachable") ??
+    (lack === undefined ? findVoter("refused", "behind", "catching up") : undefined)
+  for (const member of members) {
+    const [first, ...others] = ofMember(member, cluster)
+    if (first !== undefined) yield member === cause ? { ...first, remedy: first.remedy + risk, report: lack } : first
+    yield* others
+  }
+  if (cause !== undefined) return
+  if (isAtRisk) yield warn(lastFailure, spareVoters, lack)
+  else if (lack !== undefined) yield warn("Not all voters are in place", "", lack)
+}
+
 function* ofCluster(cluster: Cluster, terms: Terms): Generator<Finding> {
   const { members, nodeId, ready, refused, replica } = cluster
   yield* findOtherClusters(cluster, terms)
@@ -100,8 +128,7 @@ function* ofCluster(cluster: Cluster, terms: Terms): Generator<Finding> {
   }
   // The leader's data on a silent learner is outdated.
   const current = members.filter((member) => healthOf(member, cluster) !== "silent")
-  for (const member of current) yield* ofMember(member, cluster)
-  yield* findWait(cluster)
+  yield* ofMembers(current, cluster)
   yield* ofQuorum(cluster, terms)
   yield* findBackupTrouble(cluster)
   const redisProblem = findOtherProblem(cluster)

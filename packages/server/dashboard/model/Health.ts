@@ -1,4 +1,5 @@
 /** The health of a member, and the events between two views of a cluster. */
+import { duration } from "./Format.ts"
 import { keepsVoters } from "./Replicas.ts"
 import type { Cluster, Member } from "./Wire.ts"
 
@@ -31,6 +32,14 @@ export const healthOf = (member: Member, cluster: Cluster): Health => {
   const health = judge(member)
   const isSpare = keepsVoters(cluster) && !member.voter && member.id !== cluster.nodeId
   return health === "unreachable" && isSpare ? "silent" : health
+}
+
+/** Only a leader measures the time since a member's last answer, and only within its own term. */
+export const describeContact = ({ healthy, id, lastContactMs, role }: Member, { leader, nodeId }: Cluster): string => {
+  if (role === "leader") return "–"
+  if (lastContactMs !== null) return `${duration(lastContactMs)} ago`
+  if (leader !== null && healthy === false) return "not since the election"
+  return id === nodeId ? "–" : "unknown"
 }
 
 export interface ClusterEvent {

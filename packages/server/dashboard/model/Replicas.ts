@@ -31,11 +31,6 @@ export function* findOtherClusters({ clusterId, nodeId, replica }: Cluster, term
   )
 }
 
-/** For a member that knows a leader. Without a leader, the finding of the quorum has the report. */
-export function* findWait({ leader, nodeId, replica }: Cluster): Generator<Finding> {
-  if (leader !== null && typeof replica?.waiting === "string") yield warn(`${nodeId} is waiting`, "", replica.waiting)
-}
-
 export function* findCriticalZones({ replica }: Cluster): Generator<Finding> {
   const zones = replica?.criticalZones ?? []
   if (zones.length === 0) return

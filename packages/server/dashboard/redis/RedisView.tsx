@@ -14,9 +14,16 @@ import { Clients, LargestKeys, Prefixes, Slowest } from "./Tables.tsx"
 
 type Redis = NonNullable<Cluster["redis"]>
 
-/** Without details, it shows what this node knows by itself. */
-const Memory = ({ details, redis }: { readonly details: RedisDetails | null; readonly redis: Redis }): VNode => {
-  const { keys, maxMemory, usedMemory } = details ?? redis
+interface MemoryProps {
+  readonly details: RedisDetails | null
+  readonly redis: Redis
+  readonly hasLeader: boolean
+}
+
+/** Without details, it shows what this node knows by itself. Without a leader too, it may not have loaded any key. */
+const Memory = ({ details, hasLeader, redis }: MemoryProps): VNode => {
+  const isKnown = hasLeader || redis.keys !== 0
+  const { keys, maxMemory, usedMemory } = details ?? (isKnown ? redis : { ...redis, keys: null, usedMemory: null })
   const has = (kind: string): boolean => redis.findings?.some((one) => one.kind === kind) === true
   return (
     <section
@@ -67,8 +74,8 @@ const UnknownCommands = ({ names }: { readonly names: ReadonlyArray<string> }): 
     </Card>
   )
 
-const explainAbsence = ({ owner, problem }: Redis): string =>
-  owner !== null
+const explainAbsence = ({ owner, problem }: Redis, hasLeader: boolean): string =>
+  !hasLeader ? "The details return with a leader." : owner !== null
     ? `The owner, ${visible(owner)}, gives no details. It is busy, or runs version 0.5.0.`
     : problem === null
     ? "No client has connected yet."
@@ -81,17 +88,18 @@ export const RedisView = (): VNode => {
   const { redis } = cluster
   if (redis === undefined) return <p class="empty">The node that has answered does not serve Redis' protocol.</p>
   const [problem, details] = [findOtherProblem(cluster), history.value?.details ?? null]
+  const hasLeader = cluster.leader !== null
   return (
     <div class="stack redis">
       <h1 class="unseen">Redis</h1>
       {problem !== null && <Notice tone="bad">{sentence(visible(problem))}</Notice>}
       <Attention of={listRedisFindings(cluster)} />
       <div class="charts">
-        <Memory details={details} redis={redis} />
+        <Memory details={details} redis={redis} hasLeader={hasLeader} />
         <Charts points={history.value?.points ?? []} />
       </div>
       <Progress of={history} />
-      {history.value?.details === null && <p class="empty">{explainAbsence(redis)}</p>}
+      {history.value?.details === null && <p class="empty">{explainAbsence(redis, hasLeader)}</p>}
       {details !== null &&
         [Prefixes, LargestKeys, Slowest, Clients].map((List, i) => <List key={i} details={details} />)}
       <UnknownCommands names={(details ?? redis).unknownCommands} />

@@ -16,6 +16,10 @@ export interface Loaded<A> {
   readonly error?: Error | undefined
 }
 
+/** For a text that says there is nothing. After a failed load, the last result no longer shows that. */
+export const unlessFailed = <A>({ error }: Loaded<unknown>, emptyText: A): A | null =>
+  error === undefined ? emptyText : null
+
 /**
  * Loads a value, and again every `everyMs` while the page is visible; less often if loading is slow. If `everyMs` is
  * null, only a failed load is repeated. A change of `inputs` discards the value.

@@ -20,13 +20,13 @@ export const Card = ({ aside, children, title }: CardProps): VNode => (
 interface TableProps {
   readonly columns: ReadonlyArray<string>
   readonly rows: ReadonlyArray<{ readonly id: string | number; readonly cells: ReadonlyArray<ComponentChildren> }>
-  /** Shown if there are no rows. */
+  /** Shown if there are no rows. Null shows nothing. */
   readonly empty: ComponentChildren
 }
 
 /** On a narrow screen, each row becomes a block with labelled cells. */
-export const Table = ({ columns, empty, rows }: TableProps): VNode =>
-  rows.length === 0 ? <p class="empty">{empty}</p> : (
+export const Table = ({ columns, empty, rows }: TableProps): VNode | null =>
+  rows.length === 0 ? empty === null ? null : <p class="empty">{empty}</p> : (
     <table>
       <thead>
         <tr>{columns.map((name) => <th key={name} scope="col">{name}</th>)}</tr>

@@ -7,7 +7,7 @@ import { runFilters } from "../../src/http/inspection/RunStates.ts"
 import { call, type Query } from "../api/Http.ts"
 import { duration, plural, visible } from "../model/Format.ts"
 import { linkTo, type Place } from "../state/Place.ts"
-import { usePolled } from "../state/Polling.ts"
+import { unlessFailed, usePolled } from "../state/Polling.ts"
 import { Choice } from "../ui/Controls.tsx"
 import { Card, Table } from "../ui/Layout.tsx"
 import { Notice, Progress } from "../ui/Notices.tsx"
@@ -43,7 +43,10 @@ const RunList = ({ name, place: { key, prefix } }: { readonly name: string; read
       {page !== undefined && (
         <Table
           columns={["Execution id", "State", "Started", "Payload", "Result or cause"]}
-          empty={page.next === null ? "No runs found." : "None so far. The search continues on the next page."}
+          empty={unlessFailed(
+            loaded,
+            page.next === null ? "No runs found." : "None so far. The search continues on the next page."
+          )}
           rows={page.items.map((run) => ({
             id: run.executionId,
             cells: [
@@ -94,14 +97,15 @@ export const WorkflowsView = ({ place }: { readonly place: Place }): VNode => {
         {names !== undefined && (
           <div class="row spread">
             <div class="row names">
-              {names.length === 0 && <span class="hint">No workflows are stored below this prefix.</span>}
+              {names.length === 0 &&
+                unlessFailed(loaded, <span class="hint">No workflows are stored below this prefix.</span>)}
               {names.map((one) => (
                 <a key={one} href={linkTo("workflows", { prefix, name: one })} aria-current={one === name}>
                   {visible(one)}
                 </a>
               ))}
             </div>
-            <OldestDue of={oldestDue} />
+            {loaded.error === undefined && <OldestDue of={oldestDue} />}
           </div>
         )}
       </Card>

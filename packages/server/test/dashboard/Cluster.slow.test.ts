@@ -33,7 +33,10 @@ describe.runIf(chromiumFile !== undefined)("the dashboard of a real cluster", ()
         kill(leader)
         await expectText(region(page, "Events"), new RegExp(`(${own}|${other}) (became|is) the leader`))
         await expectText(problems, new RegExp(`${leader} is unreachable Start it again.*One more failure`))
-        await expectText(page.locator("tbody tr"), new RegExp(`^${leader} .* unreachable`, "m"))
+        await expectText(
+          page.locator("tbody tr"),
+          new RegExp(`^${leader} .* unreachable .*( ago|not since the election)`, "m")
+        )
 
         kill(other)
         await expectText(problems, `Quorum lost: ${own} reaches only 1 of 3 voters`)
@@ -42,6 +45,8 @@ describe.runIf(chromiumFile !== undefined)("the dashboard of a real cluster", ()
         await page.reload()
         await expectTexts(page.locator("pre"), ["kept"])
         await expectText(problems, "may be out of date")
+        await page.goto(`${node.ready.http}/#/queues`)
+        await expectTexts(region(page, "Queues"), ["Queues The queues cannot be read now. This page keeps trying."])
 
         await page.context().setOffline(true)
         await expectText(page.getByRole("status"), "Disconnected")

@@ -1,7 +1,7 @@
 import { assert, describe, it } from "vitest"
 import { findingsOf } from "../../dashboard/model/Findings.ts"
 import { visible } from "../../dashboard/model/Format.ts"
-import { EventFinder } from "../../dashboard/model/Health.ts"
+import { describeContact, EventFinder } from "../../dashboard/model/Health.ts"
 import { queuesOf } from "../../dashboard/model/Queues.ts"
 import { ratesBetween, type Sample } from "../../dashboard/model/Rates.ts"
 import { nameRole } from "../../dashboard/model/Replicas.ts"
@@ -118,6 +118,28 @@ describe("the dashboard's model", () => {
     assert.strictEqual(findingsOf(view, []).map((finding) => finding.title).join(), title)
   })
 
+  it.each<Partial<Member>>([{ connected: false }, { lag: 9 }, { rolledBack: true }])(
+    "gives one finding for the voter %j, which also says that no other may fail",
+    (third) => {
+      const findings = findingsOf(cluster({ healthy: false, ...third }, { failureTolerance: 0 }), [])
+      assert.lengthOf(findings, 1)
+      assert.match(`${findings[0]!.title} ${findings[0]!.remedy}`, /^c .* One more failure stops the cluster/)
+    }
+  )
+
+  it("offers a recovery only together with its loss", () => {
+    const members = [member("a"), ...["b", "c"].map((id) => ({ ...member(id), connected: false, healthy: false }))]
+    const [lost] = findingsOf(cluster({}, { leader: null, failureTolerance: null, members }), [])
+    assert.match(lost!.remedy, /--force-new-cluster.* loses all writes/)
+  })
+
+  it("says why a dead member has no time of last contact", () => {
+    const dead = { ...member("c"), healthy: false, lastContactMs: null }
+    assert.strictEqual(describeContact(dead, cluster()), "not since the election")
+    assert.strictEqual(describeContact(dead, cluster({}, { leader: null })), "unknown")
+    assert.strictEqual(describeContact({ ...dead, lastContactMs: 7600 }, cluster()), "7.6 s ago")
+  })
+
   it.each(["overloaded", "snapshotsFailed", "leaderPauses", "leaderChanges"])("warns only while %s rises", (name) => {
     assert.lengthOf(findingsOf(cluster(), [sample({ [name]: 1 }), sample({ [name]: 9 })]), 1)
     assert.isEmpty(findingsOf(cluster(), [sample({ [name]: 9 }), sample({ [name]: 9 })]))
@@ -181,10 +203,16 @@ describe("the dashboard's model of replicas", () => {
       "d is unreachable",
       replicas({}, { ...beside({ ...standby, healthy: false }), nodeId: "d" })
     ],
-    ["a silent voter", `c is unreachable,a is waiting (${waiting})`, replicas({ waiting }, {}, down)],
+    ["a silent voter", `c is unreachable (${waiting})`, replicas({ waiting }, { failureTolerance: 0 }, down)],
+    ["a voter that has just gone", `Not all voters are in place (${waiting})`, replicas({ waiting })],
+    [
+      "its own catching up",
+      `a is waiting (${waiting})`,
+      replicas({ waiting }, { ready: { leader: true, applied: true, storage: true, open: true, member: false } })
+    ],
     [
       "too few voters",
-      `a is waiting (${waiting}),One more failure stops the cluster`,
+      `One more failure stops the cluster (${waiting})`,
       replicas({ waiting }, { failureTolerance: 0 }, { voter: false })
     ],
     ["spread voters", "", replicas({ criticalZones: [] })],

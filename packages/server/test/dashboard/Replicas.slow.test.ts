@@ -65,6 +65,7 @@ describe.runIf(chromiumFile !== undefined)("the dashboard of real replicas", () 
         yield* Effect.promise(async () => {
           await page.reload()
           await expectText(problems, /Quorum lost: a reaches only 1 of 3 voters.*its voters b, d cannot be reached/)
+          await expectText(problems, /--force-new-cluster.* loses all writes/)
         })
       }),
     testLimitMs

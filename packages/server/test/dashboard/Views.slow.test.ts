@@ -17,6 +17,30 @@ it("the dashboard is one small page, whose policy allows only its own script and
 describe.runIf(chromiumFile !== undefined)("the dashboard", () => {
   const visit = sharedBrowser()
 
+  it.each([
+    ["queues", "No queues."],
+    ["queues?name=mails", "No waiting jobs."],
+    ["keys", "No keys here."],
+    ["keys?key=k", "This key does not exist."],
+    ["locks", "No locks found."],
+    ["locks", "No leases found."],
+    ["workflows", "No workflows are stored"],
+    ["workflows?name=w", "No runs found."]
+  ])("takes back, while %s cannot be read, its claim %j", async (view, claim) => {
+    const page = await visit(`${(await memoryNode()).url}/#/${view}`)
+    await expectText(page.locator("main"), claim)
+    await page.route(/\/(v1\/kv|dashboard\/(queues|leases|workflows))/, (route) =>
+      route.fulfill({
+        status: 504,
+        contentType: "application/problem+json",
+        json: { code: "DeadlineExceeded", detail: "no leader confirmed the read" }
+      }))
+    await expectText(page.getByRole("alert"), "No leader confirmed the read")
+    await expectTexts(page.getByText(claim).or(page.getByText("0 unfinished jobs")), [])
+    await page.unrouteAll()
+    await expectText(page.locator("main"), claim)
+  })
+
   it("shows markup as text in every view, and fits a phone in dark mode", async () => {
     const { kv, run, url } = await memoryNode()
     const markup = `'"><img src=x onerror=alert(1)>`

@@ -68,7 +68,7 @@ const alarm = (cluster: ClusterJson): ReadonlyArray<string> => {
       ? ["If their addresses have changed, restart all nodes with one secret, and with --peers for the new addresses."]
       : [],
     "Only if most voters are permanently lost: stop all nodes, and run distkv recover --force-new-cluster on the " +
-    "most up-to-date one.",
+    "most up-to-date one. That loses all writes that it lacks, even acknowledged ones.",
     ""
   ]
 }

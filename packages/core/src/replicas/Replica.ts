@@ -49,7 +49,9 @@ const lasts = {
   /** A member of another cluster that has come to this replica. It comes again after `settled`. */
   visitor: 15,
   /** After the loss of a leader, answers may still say that there is one. */
-  leader: 3
+  leader: 3,
+  /** A new member has no links yet. That is no lost quorum for this long, or until it has had a leader. */
+  connecting: 10
 }
 
 const describeVisitor = ({ address, from }: Answer): string =>
@@ -73,6 +75,8 @@ class Replica {
   private readonly visitors = new Map<ClusterId, { readonly address: string; readonly until: number }>()
   /** The clusters that this replica has found through its own peers while it was empty. It joins no other (I88). */
   private readonly found = new Set<ClusterId>()
+  /** The end of `lasts.connecting`. It is infinitely far while this replica has no cluster. */
+  private connectingUntil = Number.NEGATIVE_INFINITY
 
   constructor(node: RaftNode, replica: ReplicaState, meetings: Meetings) {
     this.node = node
@@ -227,8 +231,11 @@ class Replica {
       const present = [readPresence(state), ...members.map(({ from }) => from).filter((one) => one.clusterId === own)]
       return isLost && !replica.isLeaving
         ? joining.step([member, ...more])
-        : Effect.succeed(describeNeededVoters(state, present) ?? describeLack(state, replica))
+        : Effect.succeed(
+          this.describeConnecting() ?? describeNeededVoters(state, present) ?? describeLack(state, replica)
+        )
     }
+    this.connectingUntil = Number.POSITIVE_INFINITY
     if (replica.peers.length === 0) return Effect.succeed("this node has neither peers nor an address to join")
     if (member !== undefined) return joining.step([member, ...more])
     if (members[0] !== undefined) return Effect.succeed(describeVisitor(members[0]))
@@ -236,6 +243,15 @@ class Replica {
     const missing = survey.missing(false).map(({ address, reason }) => `; ${address}: ${reason}`).join("")
     const hint = replica.voter ? "" : ". With voter: false, it never founds or restores one: start the other replicas"
     return Effect.succeed(`no member of a cluster has answered at ${replica.peers.join(", ")}${missing}${hint}`)
+  }
+
+  private describeConnecting(): string | null {
+    const { state } = this.node
+    const now = state.parts.clock()
+    const isOver = hasLeader(state) || state.ownMembership.refused !== null
+    const latest = isOver ? now : now + lasts.connecting * state.parts.electionTimeout
+    this.connectingUntil = Math.min(this.connectingUntil, latest)
+    return now < this.connectingUntil ? "this replica is connecting to its new cluster" : null
   }
 
   private listOtherClusters(survey: Survey): ReplicaStatus["otherClusters"] {

@@ -4,13 +4,14 @@ import type { ReplicaStatus } from "../DistKvStatus.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { describeChange, describeOtherCluster } from "./Report.ts"
 
-/** In election timeouts. A shorter wait is not logged, and a new reason is logged no more often. */
+/** In election timeouts. A shorter wait is not logged. Nor is a later reason that passes sooner, as in a normal start. */
 const settlesIn = 3
 
 /** Returns the function to call with each new status. */
 export const makeReportLog = (node: NodeState): (status: ReplicaStatus) => Effect.Effect<void> => {
   const { clock, electionTimeout } = node.parts
   let said: string | null = null
+  let last: string | null = null
   let quietUntil = clock() + settlesIn * electionTimeout
   let clusters: ReadonlyArray<string> = []
   // A replica that catches up passes changes that others have logged long ago.
@@ -26,6 +27,8 @@ export const makeReportLog = (node: NodeState): (status: ReplicaStatus) => Effec
       clusters = [...clusters, other.clusterId]
     }
     clusters = otherClusters.map(({ clusterId }) => clusterId)
+    if (said !== null && waiting !== last) quietUntil = clock() + settlesIn * electionTimeout
+    last = waiting
     if (waiting !== null && (waiting === said || clock() < quietUntil)) return
     if (waiting !== null) yield* Effect.logWarning(`waiting: ${waiting}`)
     said = waiting

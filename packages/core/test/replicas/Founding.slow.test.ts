@@ -2,6 +2,7 @@
 import { clustersOf, ReplicaWorld, type SimNode, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { vi } from "vitest"
 import { discover, waitingOf } from "./worlds.ts"
 
 const hasAccepted = ({ disk }: SimNode): boolean => disk.identity?.pledge?.accepted != null
@@ -31,6 +32,38 @@ describe("empty replicas", () => {
       replicas.add(5)
       replicas.until("a leader (I66)", () => replicas.leader !== undefined, 5 * 3000)
       assert.strictEqual(round, 1)
+    }
+  })
+
+  for (const count of [2, 3]) {
+    it(`${count} of them report a lost quorum only if their first links stay down`, () => {
+      const replicas = new ReplicaWorld({ expect: count })
+      const links = vi.spyOn(replicas.network, "isConnected").mockReturnValue(false)
+      replicas.add(count)
+      replicas.until("a cluster", () => clustersOf(replicas).length > 0, 10 * T)
+      replicas.run(6 * T)
+      assert.include(
+        replicas.all.map(({ id }) => waitingOf(replicas, id)),
+        "this replica is connecting to its new cluster"
+      )
+      assert.notMatch(replicas.logged.join("\n"), /no quorum|recover/)
+      replicas.run(12 * T)
+      assert.match(replicas.logged.join("\n"), /no quorum.*--force-new-cluster.* loses all writes/)
+      links.mockRestore()
+      replicas.awaitWhole()
+    })
+  }
+
+  it("warn only of the missing replica if it starts late, and not of each step after that", () => {
+    for (let seed = 1; seed <= 10; seed++) {
+      const replicas = new ReplicaWorld({ seed })
+      replicas.add(2)
+      replicas.run(10 * T)
+      replicas.add()
+      replicas.awaitWhole()
+      const waits = replicas.logged.filter((line) => line.includes("waiting:"))
+      assert.isNotEmpty(waits)
+      for (const line of waits) assert.include(line, "of 3 replicas are known")
     }
   })
 

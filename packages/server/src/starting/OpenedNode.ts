@@ -1,8 +1,8 @@
 /** A node as `open` starts it: that of `ServerLayer`, with a local socket. */
-import { AlreadyOpened, DistKv, type StartError } from "@distkv/core"
+import { DistKv, type StartError } from "@distkv/core"
 import { findNodeCalls } from "@distkv/core/internal"
-import { readHolder } from "@distkv/storage-lmdb/internal"
 import { Context, Effect, Exit, Layer, Redacted, Scope } from "effect"
+import { refuseIfHeld } from "../assembly/refuseIfHeld.ts"
 import { expectCloseKey, httpServerKey } from "../assembly/ServiceKeys.ts"
 import { trackDiskThreads } from "../local/trackDiskThreads.ts"
 import { takeOptions } from "../options/GivenOptions.ts"
@@ -22,12 +22,6 @@ export interface OpenedNode {
 }
 
 const ownPassword = Effect.promise(() => import("../redis/OwnPassword.ts"))
-
-/** The node binds its HTTP port before it locks the directory, and would blame that port for a second `open`. */
-const refuseIfHeld = ({ dataDir: directory, storage }: ServerOptions): Effect.Effect<void, AlreadyOpened> => {
-  const holder = storage?.lock === undefined ? readHolder(directory) : null
-  return holder?.isCertain === true ? Effect.fail(new AlreadyOpened({ directory, holder: holder.name })) : Effect.void
-}
 
 /** Hands over the node's vote ahead of a close. */
 export const expectClose = (context: Context.Context<DistKv>): Effect.Effect<void> =>

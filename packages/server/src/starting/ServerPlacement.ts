@@ -3,6 +3,7 @@ import type { StartError } from "@distkv/core"
 import { Effect, Layer } from "effect"
 import { nodeHere, serverHere } from "../assembly/InThisThread.ts"
 import type { NodeServices } from "../assembly/NodeAssembly.ts"
+import { refuseIfHeld } from "../assembly/refuseIfHeld.ts"
 import type { Services } from "../assembly/ServerAssembly.ts"
 import { mayBeOutdated, type NodePlan, type ServerPlan } from "../plan/ServerPlan.ts"
 
@@ -10,9 +11,12 @@ const threadLayers = Effect.promise(() => import("../thread/ThreadLayers.ts"))
 const lives = Effect.promise(() => import("./Lives.ts"))
 
 const placeServer = (plan: ServerPlan): Layer.Layer<Services, StartError> =>
-  plan.options.thread === true
-    ? Layer.unwrap(Effect.map(threadLayers, ({ serverInThread }) => serverInThread(plan)))
-    : serverHere(plan)
+  Layer.unwrap(Effect.andThen(
+    refuseIfHeld(plan.options),
+    plan.options.thread === true
+      ? Effect.map(threadLayers, ({ serverInThread }) => serverInThread(plan))
+      : Effect.succeed(serverHere(plan))
+  ))
 
 const placeNode = (plan: NodePlan): Layer.Layer<NodeServices, StartError> =>
   plan.options.thread === true

@@ -17,6 +17,7 @@ describe("a node and its directory", () => {
       const first = yield* startNode(dir, bootstrap)
       yield* first.serves
       assert.strictEqual(first.ready.pid, first.pid)
+      assert.notInclude(first.stderr(), "authorized.keys")
       const { revision } = yield* (yield* clientOf([first])).set("k", "v")
       yield* first.signal("SIGTERM")
       const ended = yield* within("the node closes", closing, first.ended, first.stderr)
@@ -75,8 +76,9 @@ describe("a node and its directory", () => {
         const readyFile = path.join(dir, "ready.json")
         const ready = fs.readFileSync(readyFile, "utf8")
         const start = ["start", "--data-dir", dir, "--raft", "127.0.0.1:0", "--http", "127.0.0.1:0"]
-        for (const flags of [[], ["--ready-file", readyFile]]) {
-          const second = yield* runProgram([...start, ...flags])
+        const same = ["start", "--data-dir", dir, "--raft", first.ready.raft, "--http", new URL(first.ready.http).host]
+        for (const args of [start, [...start, "--ready-file", readyFile], same, [...same, "--bootstrap"]]) {
+          const second = yield* runProgram(args)
           assert.strictEqual(second.status, 1)
           assert.include(second.stderr, "in use by another process")
         }

@@ -6,6 +6,7 @@ import { Context, Duration, Effect, Layer } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
 import { describeReady } from "../../assembly/ReadyAddresses.ts"
+import { refuseIfHeld } from "../../assembly/refuseIfHeld.ts"
 import { assembleServer } from "../../assembly/ServerAssembly.ts"
 import * as TraceExport from "../../assembly/TraceExport.ts"
 import { HttpListener } from "../../http/listener/HttpListener.ts"
@@ -41,12 +42,13 @@ const asFailure = (error: { readonly message: string }): CommandFailed => failed
 const inferKind = ({ peers, secret }: ConfiguredOptions): ClusterKind =>
   peers !== undefined ? "replicas" : secret === undefined ? "byHand" : "unknown"
 
-/** Refuses settings that cannot work, and a second cluster, before any file is changed. */
+/** Refuses settings that cannot work, a second start and a second cluster, before any file is changed. */
 const check = Effect.fnUntraced(function*(
   flags: StartFlags,
   settings: SettingsInput
 ): Effect.fn.Return<void, CommandFailed> {
   yield* Effect.mapError(checkSettings(settings), (error) => misused(error.message))
+  yield* Effect.mapError(refuseIfHeld(flags), asFailure)
   if (flags.bootstrap && !flags.process.bootstrapIfNew && fs.existsSync(path.join(flags.dataDir, "identity.json"))) {
     return yield* failed(
       `${flags.dataDir} already belongs to a node: start it without --bootstrap, which would create a second cluster`
@@ -54,12 +56,15 @@ const check = Effect.fnUntraced(function*(
   }
 })
 
-const makeKeys = Effect.fnUntraced(function*({ dataDir, secret }: StartFlags): Effect.fn.Return<void, CommandFailed> {
-  const { created, key } = yield* Effect.mapError(Keys.init(dataDir), asFailure)
-  if (created && secret === undefined) {
-    for (const line of keyExchangeSteps(dataDir, key.line)) yield* noteLine(line)
+/** A node that founds a cluster needs nobody's trust. The refusal of a later member says which key to add. */
+const makeKeys = Effect.fnUntraced(
+  function*({ bootstrap, dataDir, secret }: StartFlags): Effect.fn.Return<void, CommandFailed> {
+    const { created, key } = yield* Effect.mapError(Keys.init(dataDir), asFailure)
+    if (created && secret === undefined && !bootstrap) {
+      for (const line of keyExchangeSteps(dataDir, key.line)) yield* noteLine(line)
+    }
   }
-})
+)
 
 /** Waits until the node is ready, or until the cluster permanently refuses it, and returns its status. */
 const awaitSettled = Effect.gen(function*() {

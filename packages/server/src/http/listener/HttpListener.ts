@@ -266,7 +266,7 @@ const bind = (
         resume(Effect.fail(
           new InvalidRequest({
             message: error.code === "EADDRINUSE"
-              ? `cannot serve HTTP on ${host}:${port}: the port is in use by another program`
+              ? `cannot serve HTTP on ${host}:${port}: the port is in use by another program. Stop that, or choose another port`
               : `cannot serve HTTP on ${host}:${port}: ${error.message}`
           })
         ))

@@ -3,15 +3,24 @@ import type { DistKv } from "../api/DistKv.ts"
 import { DistKvError } from "../api/DistKvError.ts"
 import type { Duration } from "../api/Keys.ts"
 import { maxPrefixBytes } from "./Keys.ts"
+import { type AdapterStore, deferCalls } from "./Opening.ts"
 
 export const invalid = (message: string): DistKvError =>
   new DistKvError(message, { code: "InvalidRequest", applied: "no" })
 
+const checkStore = (call: string, kv: unknown): DistKv => {
+  if (typeof (kv as Partial<DistKv> | undefined)?.txn === "function") return kv as DistKv
+  throw invalid(`${call} needs a store as its first argument: the result of open(…) or connect(…)`)
+}
+
+/** The first argument of an adapter, which is a store or the Promise of one. */
+export const takeStore = (call: string, kv: DistKv | PromiseLike<DistKv>): AdapterStore =>
+  typeof (kv as Partial<PromiseLike<DistKv>> | undefined)?.then === "function"
+    ? deferCalls(call, Promise.resolve(kv).then((opened) => checkStore(call, opened)))
+    : checkStore(call, kv)
+
 /** Every adapter has the option `prefix`, beside `names`. */
-export const checkArguments = (call: string, kv: DistKv, options: unknown, names: ReadonlyArray<string>): void => {
-  if (typeof (kv as Partial<DistKv> | undefined)?.txn !== "function") {
-    throw invalid(`${call} needs a store as its first argument: the result of await open(…) or await connect(…)`)
-  }
+export const checkOptions = (call: string, options: unknown, names: ReadonlyArray<string>): void => {
   if (typeof options !== "object" || options === null) throw invalid(`the options of ${call} must be an object`)
   const unknown = Object.keys(options).find((name) => name !== "prefix" && !names.includes(name))
   if (unknown !== undefined) {

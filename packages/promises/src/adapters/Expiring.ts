@@ -1,10 +1,10 @@
 /** Values that carry their deadline, because a `ttl` ends late. */
 import { type CommitOutcome, withCombinedOutcome } from "@distkv/core/internal/commits"
-import type { DistKv } from "../api/DistKv.ts"
 import { DistKvError } from "../api/DistKvError.ts"
 import type { Entry } from "../api/Keys.ts"
 import { withCacheMark } from "./CacheMark.ts"
 import { toTtl } from "./Checks.ts"
+import type { AdapterStore } from "./Opening.ts"
 
 export interface Expiring {
   /** As the library gave it. The store's key may be its hash. */
@@ -81,7 +81,7 @@ const stepRetryMs = 60_000
 const minPauseMs = 100
 
 /** Deletes any number of keys, in steps that wait out `Overloaded`. Returns the revision of the last one. */
-export const clearPrefix = async (kv: DistKv, prefix: string): Promise<number> => {
+export const clearPrefix = async (kv: AdapterStore, prefix: string): Promise<number> => {
   let deadline = performance.now() + stepRetryMs
   let earlier: CommitOutcome = "no"
   while (true) {

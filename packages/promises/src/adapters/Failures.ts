@@ -1,6 +1,6 @@
 /** Classifies and logs the failures that an adapter's library would hide. */
-import type { DistKv } from "../api/DistKv.ts"
 import { DistKvError } from "../api/DistKvError.ts"
+import type { AdapterStore } from "./Opening.ts"
 import { findSurroundings } from "./Surroundings.ts"
 
 export type Warn = (effect: string, error: unknown) => void
@@ -11,7 +11,7 @@ export const hasCode = (error: unknown, ...codes: ReadonlyArray<DistKvError["cod
   error instanceof DistKvError && codes.includes(error.code)
 
 /** Logs each effect and kind of error once a minute, so that an outage does not give a line for each call. */
-export const makeWarn = (kv: DistKv, prefix: string): Warn => {
+export const makeWarn = (kv: AdapterStore, prefix: string): Warn => {
   const { now, warn } = findSurroundings(kv)
   const warnedAt = new Map<string, number>()
   return (effect, error) => {

@@ -1,10 +1,11 @@
 /** A store for Keyv 5 and 6. */
 import type { DistKv } from "../api/DistKv.ts"
 import type { Consistency, Duration, ReadOptions } from "../api/Keys.ts"
-import { checkArguments, checkChoice, invalid, readDuration } from "./Checks.ts"
+import { checkChoice, checkOptions, invalid, readDuration, takeStore } from "./Checks.ts"
 import { clearPrefix, decodeExpiring, encodeCached } from "./Expiring.ts"
 import { makeWarn, type Warn } from "./Failures.ts"
 import { toKeyPart } from "./Keys.ts"
+import type { AdapterStore } from "./Opening.ts"
 import { isOutage, OutdatedKeys } from "./OutdatedKeys.ts"
 import { findSurroundings } from "./Surroundings.ts"
 
@@ -55,7 +56,7 @@ class DistKvCache implements KeyvStore {
   namespace: string | undefined
   /** Keyv 5 offers `iterator` only for the dialects that it knows. */
   readonly opts = { dialect: "etcd" }
-  readonly #kv: DistKv
+  readonly #kv: AdapterStore
   readonly #now: () => number
   readonly #prefix: string
   readonly #ttlMs: number
@@ -64,7 +65,7 @@ class DistKvCache implements KeyvStore {
   #freshness: ReadOptions
   #isVersion6 = false
 
-  constructor(kv: DistKv, { consistency = "stale", prefix = "cache/", ttl = "1d" }: KeyvStoreOptions) {
+  constructor(kv: AdapterStore, { consistency = "stale", prefix = "cache/", ttl = "1d" }: KeyvStoreOptions) {
     this.#kv = kv
     this.#now = findSurroundings(kv).now
     this.#prefix = prefix
@@ -189,7 +190,8 @@ class DistKvCache implements KeyvStore {
 }
 
 /** A store for one Keyv, and so for cache-manager and Nest's cache: `new Keyv({ store: keyvStore(kv) })`. */
-export const keyvStore = (kv: DistKv, options: KeyvStoreOptions = {}): KeyvStore => {
-  checkArguments("keyvStore", kv, options, ["ttl", "consistency"])
-  return new DistKvCache(kv, options)
+export const keyvStore = (kv: DistKv | PromiseLike<DistKv>, options: KeyvStoreOptions = {}): KeyvStore => {
+  const store = takeStore("keyvStore", kv)
+  checkOptions("keyvStore", options, ["ttl", "consistency"])
+  return new DistKvCache(store, options)
 }

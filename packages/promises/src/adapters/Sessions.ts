@@ -4,9 +4,10 @@
  */
 import type { DistKv } from "../api/DistKv.ts"
 import type { Duration, Entry } from "../api/Keys.ts"
-import { checkArguments, invalid, readDuration, toTtl } from "./Checks.ts"
+import { checkOptions, invalid, readDuration, takeStore, toTtl } from "./Checks.ts"
 import { clearPrefix, decodeExpiring, encodeExpiring, type Expiring } from "./Expiring.ts"
 import { toKeyPart } from "./Keys.ts"
+import type { AdapterStore } from "./Opening.ts"
 import { findSurroundings } from "./Surroundings.ts"
 
 /** The options of `sessionStore`. */
@@ -51,7 +52,7 @@ const replaceGeneration =
     return [matches, matches ? next : null]
   }
 
-const makeCalls = (kv: DistKv, prefix: string, ttlMs: number): object => {
+const makeCalls = (kv: AdapterStore, prefix: string, ttlMs: number): object => {
   const { now, warn } = findSurroundings(kv)
   const locate = (id: string): string => prefix + toKeyPart(id)
   const get = async (id: string): Promise<unknown> => decodeExpiring(await kv.get(locate(id)), now())?.value ?? null
@@ -112,22 +113,23 @@ const makeCalls = (kv: DistKv, prefix: string, ttlMs: number): object => {
 
 /** A store for `@fastify/session`: `app.register(session, { store: sessionStore(kv, session), secret })`. */
 export function sessionStore<Store extends { readonly compareAndSet: unknown }>(
-  kv: DistKv,
+  kv: DistKv | PromiseLike<DistKv>,
   session: { readonly Store: Store },
   options?: SessionStoreOptions
 ): Store
 /** A store for express-session: `session({ store: sessionStore(kv, session), secret })`. */
 export function sessionStore<Store extends object>(
-  kv: DistKv,
+  kv: DistKv | PromiseLike<DistKv>,
   session: { readonly Store: abstract new() => Store },
   options?: SessionStoreOptions
 ): Store & Required<Store>
 export function sessionStore(
-  kv: DistKv,
+  given: DistKv | PromiseLike<DistKv>,
   session?: { readonly Store: unknown },
   options: SessionStoreOptions = {}
 ): object {
-  checkArguments("sessionStore", kv, options, ["ttl"])
+  const kv = takeStore("sessionStore", given)
+  checkOptions("sessionStore", options, ["ttl"])
   const Base = session?.Store
   if (typeof Base !== "function") {
     throw invalid("sessionStore needs the module express-session or @fastify/session as its second argument")

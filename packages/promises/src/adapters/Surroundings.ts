@@ -1,5 +1,4 @@
 /** The clock, the log and the closing of a store, which its public calls do not offer. */
-import type { DistKv } from "../api/DistKv.ts"
 
 export interface Surroundings {
   /** The wall clock, with all that `advanceTime` has skipped. */
@@ -25,4 +24,4 @@ const plain: Surroundings = {
   delayClose: () => undefined
 }
 
-export const findSurroundings = (kv: DistKv): Surroundings => ({ ...plain, ...Reflect.get(kv, surroundingsKey) })
+export const findSurroundings = (kv: object): Surroundings => ({ ...plain, ...Reflect.get(kv, surroundingsKey) })

@@ -38,7 +38,7 @@ const browse = async (makeStore: () => session.Store): Promise<(path: string) =>
   }
 }
 
-const makeCalls = (kv: DistKv) => {
+const makeCalls = (kv: DistKv | Promise<DistKv>) => {
   const store = sessionStore(kv, session)
   return {
     get: promisify(store.get.bind(store)),
@@ -128,4 +128,16 @@ it("warns of a ttl that looks like the seconds of connect-redis", async () => {
     sessionStore(kv, session, { ttl })
   }
   expect(warnings.join().match(/"\d+s"/g)).toEqual(['"3600s"', '"86400s"', '"2592000s"'])
+})
+
+it("takes the Promise of a store, keeps the order of early calls, and then follows the store's clock", async () => {
+  const opening = Promise.withResolvers<DistKv>()
+  const { all, get, set } = makeCalls(opening.promise)
+  const early = Promise.all([set("id", makeData("ann")), set("id", makeData("bob"))])
+  const kv = await openMemory()
+  opening.resolve(withoutExpiry(kv))
+  await early
+  expect([await get("id"), await all()]).toMatchObject([{ user: "bob" }, [{ user: "bob" }]])
+  await kv.advanceTime("2h")
+  expect(await get("id")).toBeNull()
 })

@@ -8,7 +8,7 @@ import { type DistKv, DistKvError } from "../../src/index.ts"
 import { listen, listKeys, openMemory, readRevision, replaceCalls, waitFor } from "./Setup.ts"
 
 /** A server with one client. Heartbeats are rare, so greetings tell the servers of each other. */
-const serve = async (kv: DistKv, index: number) => {
+const serve = async (kv: DistKv | Promise<DistKv>, index: number) => {
   const http = createServer()
   const io = new Server(http, {
     adapter: socketIoAdapter(kv, ClusterAdapterWithHeartbeat, { heartbeatInterval: "50s" })
@@ -124,4 +124,17 @@ it("acts on its own clients at once, and sends data as it was at the call", asyn
   expect(socket.connected).toBe(false)
   await waitFor(() => expect([a.client.connected, b.client.connected]).toEqual([false, false]))
   expect([a.heard, b.heard]).toEqual([[[1], "local"], [[1]]])
+})
+
+it("takes the Promise of a store, and sends what was broadcast before it opened", async () => {
+  const kv = await openMemory()
+  const opening = Promise.withResolvers<DistKv>()
+  const [a, b] = await Promise.all([serve(kv, 0), serve(opening.promise, 1)])
+  await waitFor(async () => expect(await listKeys(kv)).not.toEqual([]))
+  b.io.emit("news", "early")
+  opening.resolve(kv)
+  await waitFor(() => expect(a.heard).toEqual(["early"]))
+  await waitFor(async () => expect(await b.io.sockets.adapter.serverCount()).toBe(2))
+  a.io.emit("news", "late")
+  await waitFor(() => expect(b.heard).toEqual(["early", "late"]))
 })

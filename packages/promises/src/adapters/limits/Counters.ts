@@ -4,8 +4,9 @@
  */
 import { withCombinedOutcome } from "@distkv/core/internal/commits"
 import type { DistKv } from "../../api/DistKv.ts"
-import { checkArguments, invalid, toTtl } from "../Checks.ts"
+import { checkOptions, invalid, takeStore, toTtl } from "../Checks.ts"
 import { toKeyPart } from "../Keys.ts"
+import type { AdapterStore } from "../Opening.ts"
 import { findSurroundings } from "../Surroundings.ts"
 import { DeferredHits, type Hits } from "./DeferredHits.ts"
 import { Increments } from "./Increments.ts"
@@ -26,7 +27,7 @@ const toWindow = (ms: number): number | undefined => ms === Infinity ? undefined
 
 export class Counters {
   readonly prefix: string
-  readonly #kv: DistKv
+  readonly #kv: AdapterStore
   readonly #now: () => number
   readonly #patience: Patience
   readonly #increments: Increments
@@ -34,8 +35,9 @@ export class Counters {
   readonly #deferred: DeferredHits | null
   readonly #tallies = new Tallies()
 
-  constructor(call: string, kv: DistKv, options: LimiterOptions) {
-    checkArguments(call, kv, options, ["timeout", "whenUnavailable", "exact"])
+  constructor(call: string, given: DistKv | PromiseLike<DistKv>, options: LimiterOptions) {
+    const kv = takeStore(call, given)
+    checkOptions(call, options, ["timeout", "whenUnavailable", "exact"])
     const { exact = true } = options
     if (typeof exact !== "boolean") throw invalid("exact must be true or false")
     const { now, warn } = findSurroundings(kv)

@@ -4,8 +4,8 @@
  * Invariant: a key has at most a tenth of its limit in such hits that the store has not acknowledged, and gets none
  * once the store has reported half of the limit. So a process allows at most that tenth too much in a window.
  */
-import type { DistKv } from "../../api/DistKv.ts"
 import { makeWarn, type Warn } from "../Failures.ts"
+import type { AdapterStore } from "../Opening.ts"
 import { findSurroundings, type Surroundings } from "../Surroundings.ts"
 import type { Tally } from "./Tallies.ts"
 
@@ -32,7 +32,7 @@ export class DeferredHits {
   /** After a failed write all hits go to the store until it has taken one, so that callers get its errors. */
   #hasFailed = false
 
-  constructor(kv: DistKv, prefix: string, write: Write) {
+  constructor(kv: AdapterStore, prefix: string, write: Write) {
     this.#surroundings = findSurroundings(kv)
     this.#warn = makeWarn(kv, prefix)
     this.#write = write

@@ -20,7 +20,7 @@ const toInfo = ({ hits, leftMs }: Count, least: number): { totalHits: number; re
 })
 
 /** A store for one limiter of express-rate-limit: `rateLimit({ store: rateLimitStore(kv) })`. */
-export const rateLimitStore = (kv: DistKv, options: LimiterOptions = {}): RateLimitStore => {
+export const rateLimitStore = (kv: DistKv | PromiseLike<DistKv>, options: LimiterOptions = {}): RateLimitStore => {
   const counters = new Counters("rateLimitStore", kv, options)
   let windowMs = 60_000
   let limit = Infinity

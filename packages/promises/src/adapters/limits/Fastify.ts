@@ -57,7 +57,7 @@ const makeStore = (counters: Counters, settings: Settings): FastifyRateLimitStor
 
 /** A store for `@fastify/rate-limit`: `app.register(rateLimit, { store: fastifyRateLimitStore(kv) })`. */
 export const fastifyRateLimitStore = (
-  kv: DistKv,
+  kv: DistKv | PromiseLike<DistKv>,
   options: LimiterOptions = {}
 ): new(settings: object) => FastifyRateLimitStore => {
   const counters = new Counters("fastifyRateLimitStore", kv, options)

@@ -16,7 +16,7 @@ type StoreAbstract = new(settings: object) => {
  * limiters, without `storeClient`.
  */
 export const flexibleLimiter = <Settings, Limiter>(
-  kv: DistKv,
+  kv: DistKv | PromiseLike<DistKv>,
   library: {
     readonly RateLimiterMemcache: new(settings: Settings) => Limiter
     readonly RateLimiterRes: new(remaining: number, msBeforeNext: number, consumed: number, isFirst: boolean) => object

@@ -4,9 +4,9 @@
  * Invariant: each caller gets the value that it would have got if the calls had been written one by one, in order.
  */
 import type { IncrementResult } from "../../api/Counters.ts"
-import type { DistKv } from "../../api/DistKv.ts"
 import type { IncrementOp } from "../../api/Txn.ts"
 import { hasCode } from "../Failures.ts"
+import type { AdapterStore } from "../Opening.ts"
 import { findSurroundings, type Surroundings } from "../Surroundings.ts"
 
 type Result = Pick<IncrementResult, "endsInMs" | "value">
@@ -29,13 +29,13 @@ interface Sum {
 const maxKeys = 128
 
 export class Increments {
-  readonly #kv: DistKv
+  readonly #kv: AdapterStore
   readonly #surroundings: Surroundings
   readonly #timeout: number
   readonly #sums = new Map<string, Sum>()
   #isScheduled = false
 
-  constructor(kv: DistKv, timeout: number) {
+  constructor(kv: AdapterStore, timeout: number) {
     this.#kv = kv
     this.#surroundings = findSurroundings(kv)
     this.#timeout = timeout

@@ -2,9 +2,9 @@
  * Connects all namespaces of one server to the other servers, with one outbox, one watch and one timer for heartbeats.
  * It closes when its last subscriber has left.
  */
-import type { DistKv } from "../../api/DistKv.ts"
 import type { Entry } from "../../api/Keys.ts"
 import { hasCode, makeWarn, pause, type Warn } from "../Failures.ts"
+import type { AdapterStore } from "../Opening.ts"
 import { decodeMessages, encodeMessage, type Message, messageType } from "./Messages.ts"
 import { batchKeyPart, messageTtlMs, OlderServers } from "./OlderServers.ts"
 import { Outbox } from "./Outbox.ts"
@@ -26,7 +26,7 @@ const longestCloseMs = 5000
 
 export class Channel {
   readonly outbox: Outbox
-  readonly #kv: DistKv
+  readonly #kv: AdapterStore
   readonly #settings: ChannelSettings
   readonly #warn: Warn
   readonly #older: OlderServers
@@ -37,7 +37,7 @@ export class Channel {
   /** True if anything has arrived since the last heartbeat, such as that heartbeat itself. */
   #hasReceived = false
 
-  constructor(kv: DistKv, settings: ChannelSettings) {
+  constructor(kv: AdapterStore, settings: ChannelSettings) {
     const { heartbeatInterval, heartbeatTimeout, prefix } = settings
     const warn = makeWarn(kv, prefix)
     this.#kv = kv

@@ -2,7 +2,7 @@
  * Knows whether servers of 0.4.0 may be listening. They read and write one key for each namespace, whose value is a
  * single message. Their heartbeats keep those keys from expiring, so a server that starts can see them at once.
  */
-import type { DistKv } from "../../api/DistKv.ts"
+import type { AdapterStore } from "../Opening.ts"
 
 /** The ttl of all keys with messages. */
 export const messageTtlMs = 60_000
@@ -13,12 +13,12 @@ export const batchKeyPart = "#all"
 export class OlderServers {
   /** Resolves when `arePresent` can be trusted. It never rejects. */
   searched: Promise<void> = Promise.resolve()
-  readonly #kv: DistKv
+  readonly #kv: AdapterStore
   readonly #prefix: string
   readonly #goneAfterMs: number
   #silentMs = Infinity
 
-  constructor(kv: DistKv, prefix: string, heartbeatTimeoutMs: number) {
+  constructor(kv: AdapterStore, prefix: string, heartbeatTimeoutMs: number) {
     this.#kv = kv
     this.#prefix = prefix
     this.#goneAfterMs = Math.max(messageTtlMs, heartbeatTimeoutMs)

@@ -1,7 +1,7 @@
 /** Sends the messages of one server in order. Those that come while a commit is under way share the next one. */
-import type { DistKv } from "../../api/DistKv.ts"
 import { hasCode, pause, type Warn } from "../Failures.ts"
 import { toKeyPart } from "../Keys.ts"
+import type { AdapterStore } from "../Opening.ts"
 import { findSurroundings } from "../Surroundings.ts"
 import { encodeMessage, markSingle, type Message } from "./Messages.ts"
 import { batchKeyPart, messageTtlMs, type OlderServers } from "./OlderServers.ts"
@@ -23,14 +23,14 @@ const lost = "a message may not have reached the other servers"
 export class Outbox {
   /** Resolves when no message is left; null while there is none. It never rejects. */
   sending: Promise<void> | null = null
-  readonly #kv: DistKv
+  readonly #kv: AdapterStore
   readonly #prefix: string
   readonly #older: OlderServers
   readonly #warn: Warn
   readonly #waiting: Array<Outgoing> = []
   #waitingLength = 0
 
-  constructor(kv: DistKv, prefix: string, older: OlderServers, warn: Warn) {
+  constructor(kv: AdapterStore, prefix: string, older: OlderServers, warn: Warn) {
     this.#kv = kv
     this.#prefix = prefix
     this.#older = older

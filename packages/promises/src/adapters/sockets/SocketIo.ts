@@ -1,7 +1,7 @@
 /** An adapter for Socket.IO. It serves the server's own clients at once, and the other servers through a `Channel`. */
 import type { DistKv } from "../../api/DistKv.ts"
 import type { Duration } from "../../api/Keys.ts"
-import { checkArguments, invalid, readDuration } from "../Checks.ts"
+import { checkOptions, invalid, readDuration, takeStore } from "../Checks.ts"
 import { Channel, type Subscriber } from "./Channel.ts"
 import { type Message, messageType } from "./Messages.ts"
 
@@ -101,11 +101,12 @@ const extendAdapter = (
 
 /** An adapter for Socket.IO: `new Server({ adapter: socketIoAdapter(kv, ClusterAdapterWithHeartbeat) })`. */
 export const socketIoAdapter = <Adapter extends { onResponse(response: never): void }>(
-  kv: DistKv,
+  kv: DistKv | PromiseLike<DistKv>,
   base: { readonly prototype: Adapter },
   options: SocketIoAdapterOptions = {}
 ): (namespace: { readonly name: string }) => Adapter => {
-  checkArguments("socketIoAdapter", kv, options, ["heartbeatInterval", "heartbeatTimeout"])
+  const store = takeStore("socketIoAdapter", kv)
+  checkOptions("socketIoAdapter", options, ["heartbeatInterval", "heartbeatTimeout"])
   if (typeof (base as Partial<typeof base> | undefined)?.prototype?.onResponse !== "function") {
     throw invalid("socketIoAdapter needs ClusterAdapterWithHeartbeat of socket.io-adapter as its second argument")
   }
@@ -121,7 +122,7 @@ export const socketIoAdapter = <Adapter extends { onResponse(response: never): v
   return function createAdapter(namespace: Namespace) {
     const { server = namespace } = namespace
     if (channels.get(server)?.isClosed !== false) {
-      channels.set(server, new Channel(kv, { prefix, heartbeatInterval, heartbeatTimeout }))
+      channels.set(server, new Channel(store, { prefix, heartbeatInterval, heartbeatTimeout }))
     }
     return new DistKvAdapter(namespace, channels.get(server)!) as Adapter
   }

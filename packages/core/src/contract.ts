@@ -31,6 +31,7 @@ export type {
 export type { AnyIndex } from "./collections/indexes/Lookups.ts"
 export { describeJsonLoss, isPlainObject } from "./collections/Json.ts"
 export { findKeyspace, toKeyspaceField } from "./collections/Keyspace.ts"
+export { noteCollection } from "./collections/Overlaps.ts"
 export {
   type AddMember,
   type AtRevision,

@@ -193,3 +193,14 @@ it("a live value follows its key, and keeps the last valid value", async () => {
   assert.deepStrictEqual([limits.get(), all.get("config/limits"), all.get("other")], [valid, valid, null])
   assert.match(String(limits.state().invalid?.message), /^uploads: .*expected number/)
 })
+
+it("names the type of a key, a prefix or a name that is no string", async () => {
+  const kv = await openForTest()
+  const explain = async (call: Promise<unknown>) => (await rejection("InvalidRequest", call)).message
+  assert.strictEqual(await explain(kv.get(42 as never)), "a key must be a string, but is a number")
+  assert.strictEqual(await explain(kv.set(undefined as never, "")), "a key must be a string, but is undefined")
+  assert.include(await explain(kv.collection("c/").delete(Promise.resolve("a") as never)), "but is a Promise")
+  assert.strictEqual(await explain(kv.list({ prefix: 1 as never })), "prefix must be a string, but is a number")
+  assert.include(await explain(kv.lock(7 as never)), "the lock's name must be a string, but is a number")
+  assert.include(await explain(kv.get("")), "1 to 1024 UTF-8 bytes")
+})

@@ -93,3 +93,42 @@ it("the schema may be asynchronous, come from Effect, throw, or be absent", asyn
     assert.match((await rejection("DecodeFailed", broken.get("a"))).reason, /broken/)
   }
 })
+
+const listWarnings = async (prefixes: ReadonlyArray<string>): Promise<ReadonlyArray<string>> => {
+  const warnings: Array<string> = []
+  const kv = await openForTest({ memory: true, logLevel: "warn", log: ({ message }) => void warnings.push(message) })
+  for (const prefix of [...prefixes, ...prefixes]) kv.collection(prefix)
+  await kv.close()
+  return warnings
+}
+
+it.each([
+  [["user", "users"], '"user" also contains the keys of the collection "users"'],
+  [["users", "user", "username/"], '"user" also contains the keys of the collection "users"'],
+  [["shop/1", "shop/10/"], '"shop/1" also contains'],
+  [["queue/"], 'own keys below "queue/"'],
+  [["cron/mine/"], 'own keys below "cron/"'],
+  [["lock"], 'own keys below "lock/"']
+])("warns once of the prefixes %j", async (prefixes, words) => {
+  assert.deepStrictEqual((await listWarnings(prefixes)).map((warning) => warning.includes(words)), [true])
+})
+
+it("does not warn of nested prefixes that end at a separator, or of unrelated ones", async () => {
+  const prefixes = ["", "user/", "users/", "users/ann/", "users/b", "a:", "a:b:", "orders", "queues/", "locks/", "c/"]
+  assert.isEmpty(await listWarnings(prefixes))
+})
+
+it("limits its warnings if each user has a collection", async () => {
+  assert.lengthOf(await listWarnings(Array.from({ length: 3000 }, (_, id) => `user/${id}`)), 10)
+})
+
+it("is named to those who store or count in an object without it", async () => {
+  const kv = await openForTest()
+  await kv.collection("users/").set("ann", { visits: 1 })
+  const explain = async (call: Promise<unknown>) => (await rejection("InvalidRequest", call)).message
+  assert.match(await explain(kv.set("a", { x: 1 } as never)), /but is an object: to store JSON, use a collection/)
+  assert.match(await explain(kv.set("a", undefined as never)), /but is undefined$/)
+  const counting = await explain(kv.increment("users/ann"))
+  assert.include(counting, "a collection's update")
+  assert.notInclude(counting, "delete")
+})

@@ -19,6 +19,7 @@ import { IndexSet } from "./indexes/IndexSet.ts"
 import { makeIndexes, withIndexSlipChecks } from "./indexes/Lookups.ts"
 import { Keyspace, toKeyspaceField } from "./Keyspace.ts"
 import { optionNames } from "./Options.ts"
+import { noteCollection } from "./Overlaps.ts"
 import { entries, getMany, list, watch } from "./Ranges.ts"
 import { UnknownFields } from "./UnknownFields.ts"
 import { update } from "./Update.ts"
@@ -220,6 +221,8 @@ export const Collection: {
     const kv = yield* Effect.tap(DistKv, learnStore)
     const collection = codec instanceof InvalidRequest ? codec : makeCollection(kv, prefix, codec, options)
     if (collection instanceof InvalidRequest) return yield* collection
+    const warning = noteCollection(kv, prefix)
+    if (warning !== null) yield* Effect.logWarning(warning)
     const index = withIndexSlipChecks(kv, prefix, collection.index) as never
     return withSlipChecks(kv, { ...collection, index }, describeCollection(prefix))
   })

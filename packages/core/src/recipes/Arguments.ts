@@ -6,7 +6,7 @@ import { findUnknownName } from "../domain/calls/Capture.ts"
 import { maxTtlMs } from "../domain/Lease.ts"
 import { defaultTimeoutMs, type DurationInput } from "../domain/Milliseconds.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
-import { readMillis } from "../requests/Checks.ts"
+import { readMillis, refuseText } from "../requests/Checks.ts"
 import { countUtf8Bytes } from "../requests/Values.ts"
 
 type Checked<A> = Effect.Effect<A, InvalidRequest>
@@ -30,7 +30,13 @@ export interface QueueName {
 export const checkQueueName = (kind: QueueKind, name: string): Checked<QueueName> =>
   typeof name === "string" && name !== "" && name.isWellFormed() && countUtf8Bytes(name) <= maxNameBytes
     ? Effect.succeed({ prefix: `${kind}/${name}/`, title: `${kind} ${JSON.stringify(name)}` })
-    : refuse(`the ${kind}'s name must be a well-formed string of 1 to ${maxNameBytes} UTF-8 bytes`)
+    : Effect.fail(
+      refuseText(
+        `the ${kind}'s name`,
+        name,
+        `the ${kind}'s name must be a well-formed string of 1 to ${maxNameBytes} UTF-8 bytes`
+      )
+    )
 
 export const checkOptions = (options: unknown, names: ReadonlyArray<string>): Checked<void> => {
   if (options === undefined) return Effect.void

@@ -64,15 +64,27 @@ export const leaseOf = (id: number): Checked<LeaseId> =>
     ? id as LeaseId
     : invalid("a lease must be a whole number from 1 to 2^53 - 1")
 
+/** The type of a wrong argument, such as "a number". It never shows the value, which may be a secret. */
+export const describeType = (given: unknown): string => {
+  if (given === undefined || given === null) return String(given)
+  if (Array.isArray(given)) return "an array"
+  if (typeof given !== "object") return `a ${typeof given}`
+  return "then" in given && typeof given.then === "function" ? "a Promise" : "an object"
+}
+
+/** Refuses an argument that must be a string. `rule` is the message for a string that does not fit. */
+export const refuseText = (name: string, given: unknown, rule: string): InvalidRequest =>
+  invalid(typeof given === "string" ? rule : `${name} must be a string, but is ${describeType(given)}`)
+
 export const keyOf = (key: string): Checked<Key> =>
   typeof key === "string" && isKey(key)
     ? key as Key
-    : invalid(keyRule)
+    : refuseText("a key", key, keyRule)
 
 export const checkBound = (name: string, bound: string | undefined): Checked<string | null> => {
   if (bound === undefined) return null
   // A bound can be empty, unlike a key. It has the length limit of a key, so that it fits into a command.
   return typeof bound === "string" && (bound === "" || isKey(bound))
     ? bound
-    : invalid(`${name} must be a well-formed string of at most 1024 UTF-8 bytes`)
+    : refuseText(name, bound, `${name} must be a well-formed string of at most 1024 UTF-8 bytes`)
 }

@@ -12,9 +12,11 @@ import {
   type Checked,
   checkFlag,
   checkRevision,
+  describeType,
   invalid,
   isObject,
   keyOf,
+  refuseText,
   writeNames
 } from "./Checks.ts"
 
@@ -34,11 +36,18 @@ export const writeOptions = {
 
 const encoder = new TextEncoder()
 
+const refuseValue = (given: unknown): InvalidRequest => {
+  const type = describeType(given)
+  const isJson = ["an object", "an array", "a number", "a boolean"].includes(type)
+  const remedy = isJson ? ": to store JSON, use a collection, or JSON.stringify" : ""
+  return invalid(`a value must be a Uint8Array or a string, but is ${type}${remedy}`)
+}
+
 export const checkValue = (value: Uint8Array | string, maxBytes: number): Checked<Uint8Array> => {
   // Encoding would replace half a surrogate pair by U+FFFD, and so store a different value.
   if (typeof value === "string" && !value.isWellFormed()) return invalid("a text value must be a well-formed string")
   const given = typeof value === "string" ? encoder.encode(value) : value
-  if (!isByteArray(given)) return invalid("a value must be a Uint8Array or a string")
+  if (!isByteArray(given)) return refuseValue(given)
   const bytes = toOwnRealm(given)
   return bytes.length <= maxBytes
     ? bytes
@@ -136,7 +145,7 @@ const checkRange = (options: DeleteRangeOptions): Checked<KeyRange> => {
     const prefix = keyOf(options.prefix)
     return typeof prefix === "string"
       ? { _tag: "Prefix", prefix }
-      : invalid("prefix must be a well-formed string of 1 to 1024 UTF-8 bytes")
+      : refuseText("prefix", options.prefix, "prefix must be a well-formed string of 1 to 1024 UTF-8 bytes")
   }
   const from = checkBound("from", options.from)
   if (from instanceof InvalidRequest) return from

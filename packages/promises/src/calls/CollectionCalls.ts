@@ -11,6 +11,7 @@ import {
   findKeyspace,
   findUnknownName,
   makeCollection,
+  noteCollection,
   plainCodec,
   toKeyspaceField
 } from "@distkv/core/internal/contract"
@@ -99,6 +100,8 @@ export const makeCollectionCall = (
     const values = orThrow(
       makeCollection(kv, prefix, makeCodec(schema, clockChecks, settings), { ...settings, indexes })
     )
+    const warning = noteCollection(kv, prefix)
+    if (warning !== null) runner.fork(Effect.logWarning(warning))
     const { absent, key, op, present } = values
     return withSlipChecks<Plain.Collection<A, In>>(kv, runner, describeCollection(prefix), {
       ...toKeyspaceField(findKeyspace(values)),

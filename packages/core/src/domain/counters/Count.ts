@@ -27,5 +27,5 @@ export const outOfRange = "would leave the range of safe integers"
 export const describeCountFlaw = (key: string, flaw: CountFlaw): string =>
   flaw === "CompareFailed"
     ? `the value of ${JSON.stringify(key)} is not a safe integer in decimal digits, such as 42 or -7, so nothing was ` +
-      "changed; delete the key, or count in another one"
+      "changed; count in a key of its own, or change a field of a record with a collection's update"
     : `the counter ${JSON.stringify(key)} ${outOfRange}, so nothing was changed; reset it, or count in larger units`

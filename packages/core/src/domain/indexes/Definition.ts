@@ -55,7 +55,16 @@ export type IndexFlaw = typeof IndexFlaw.Type
 export const indexNumbers: number = 2 ** 40
 
 /** The prefixes of distkv's own keys, whose writes must never be refused for an index. */
-const ownPrefixes = [".distkv/", "cluster/", "cron/", "election/", "lock/", "queue/", "queue-activity/", "redis/"]
+export const ownPrefixes: ReadonlyArray<string> = [
+  ".distkv/",
+  "cluster/",
+  "cron/",
+  "election/",
+  "lock/",
+  "queue/",
+  "queue-activity/",
+  "redis/"
+]
 
 const isPath = (path: unknown): boolean =>
   typeof path === "string" && path.isWellFormed() && !path.split(".").includes("")

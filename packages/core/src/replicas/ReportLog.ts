@@ -4,7 +4,7 @@ import type { ReplicaStatus } from "../DistKvStatus.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { describeChange, describeOtherCluster } from "./Report.ts"
 
-/** In election timeouts. A shorter wait is not logged. Nor is a later reason that passes sooner, as in a normal start. */
+/** In election timeouts. A shorter wait is not logged, nor a later reason that passes sooner, as in a start. */
 const settlesIn = 3
 
 /** Returns the function to call with each new status. */

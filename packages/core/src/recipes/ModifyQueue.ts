@@ -55,7 +55,7 @@ export class ModifyQueue {
   private known: Known | null = null
   /** Guards that failed in a row. */
   private failures = 0
-  /** The calls of a refused write. Each gets a write of its own, which shows whether it is at fault. */
+  /** All calls of a refused write. Each is now served by itself, which shows whether it is at fault. */
   private suspects: ReadonlySet<ModifyCall> = new Set()
   /** All writes so far. */
   private writes = 0
@@ -245,7 +245,7 @@ export class ModifyQueue {
         const { failure } = written
         // An index may refuse a field that an earlier call has set.
         if (changing.length > 1 && failure._tag === "InvalidRequest" && failure.tooLarge !== true) {
-          return void (this.suspects = new Set(changing))
+          return void (this.suspects = new Set(decisions.map(({ call }) => call)))
         }
         // Only the last call's value and lease reached the store.
         const { _tag } = failure

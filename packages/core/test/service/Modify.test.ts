@@ -118,7 +118,18 @@ describe("a shared write", () => {
     assert.deepStrictEqual(ends(), [["a", 1], "StorageFull", ["a", 1], "StorageFull"])
   })
 
-  it("whose value is refused fails the call with that value", () => {
+  // fails-with: refused-update-repeats-for-ever
+  it("that an index may have refused is sent call by call, and fails only the one at fault", () => {
+    const { ends, store } = sharing()
+    const refusal = new InvalidRequest({ message: "taken", duplicate: ["mail"] })
+    store.fail(refusal)
+    assert.strictEqual(store.writes[0]?.value, "ab")
+    store.fail(refusal)
+    assert.strictEqual(store.commit(), "ac")
+    assert.deepStrictEqual(ends(), [["a", 1], "InvalidRequest", ["a", 1], ["a", 2]])
+  })
+
+  it("whose value is too large fails the call with that value", () => {
     const { ends, store } = sharing()
     store.fail(new InvalidRequest({ message: "too large", tooLarge: true }))
     assert.strictEqual(store.commit(), "ab")

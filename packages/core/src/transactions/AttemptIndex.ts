@@ -8,6 +8,7 @@ import { type PageReads, readPage, type RecordPage } from "../collections/indexe
 import type { IndexQuery } from "../collections/indexes/IndexQuery.ts"
 import type { IndexSet } from "../collections/indexes/IndexSet.ts"
 import { type Compacted, InvalidRequest, type ReadError } from "../DistKvError.ts"
+import { toIndexShape } from "../domain/indexes/Definition.ts"
 import { keysWith } from "../domain/KeyInterval.ts"
 import { refuse } from "../recipes/Arguments.ts"
 import type { Checked } from "../requests/Checks.ts"
@@ -24,6 +25,8 @@ const read = Effect.fnUntraced(function*(
   const { deadline, reader } = attempt
   yield* declare
   const { id } = declaration.ready ?? (yield* declaration.awaitReady(kv, deadline.timeout()))
+  const shape = toIndexShape(declaration.spec, id)
+  attempt.reads.indexes.set(shape.base, shape)
   const reads: PageReads = { list: (range) => attempt.list(range), getMany: (keys) => attempt.getStored(keys) }
   const page = yield* readPage(reads, declaration.spec, id, query)
   if (!("readyId" in page)) return page

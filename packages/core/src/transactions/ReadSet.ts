@@ -5,10 +5,12 @@
  */
 import type { UnchangedRange } from "../domain/calls/UnchangedRange.ts"
 import { compareKeys, type Entry } from "../domain/Entry.ts"
-import { intersect, isWithin, type KeyInterval } from "../domain/KeyInterval.ts"
+import { type IndexShape, toIndexKeys } from "../domain/indexes/IndexKeys.ts"
+import { findIndexed } from "../domain/indexes/Layout.ts"
+import { findStem, intersect, isWithin, type KeyInterval } from "../domain/KeyInterval.ts"
 import { partition } from "../domain/order/Partition.ts"
 import { maxTxnEntries } from "../domain/Txn.ts"
-import { Guard } from "../Txn.ts"
+import { Guard, type Ops } from "../Txn.ts"
 
 interface ListedRange extends KeyInterval {
   /** The stored keys in it. */
@@ -42,6 +44,8 @@ export class ReadSet {
   readonly entries: Map<string, Entry | null> = new Map()
   /** They are in order, and do not overlap. */
   readonly ranges: Array<ListedRange> = []
+  /** The indexes in which it has looked, by the prefixes of their entries. */
+  readonly indexes: Map<string, IndexShape> = new Map()
   /** True once the ranges have too many entries for a commit. No more are noted, so a long scan holds no memory. */
   hasTooManyEntries = false
   private listedCount = 0
@@ -74,6 +78,23 @@ export class ReadSet {
     if (this.ranges.length === 0) return names
     const changed = new Set(written.flatMap((key) => this.findRange(key) ?? []))
     return [...new Set([...names, ...Array.from(changed, ({ sought }) => JSON.stringify([sought.from, sought.to]))])]
+  }
+
+  /** The keys of the entries that these writes would have in the indexes that were read. */
+  findIndexEntries(ops: Ops): ReadonlyArray<string> {
+    if (this.indexes.size === 0) return []
+    const indexes = [...this.indexes.values()]
+    return ops.flatMap((op) => {
+      if (!("set" in op) || typeof op.set.value === "string") return []
+      const { key, value } = op.set
+      const covering = indexes.filter(({ prefix }) => key.startsWith(prefix))
+      return covering.length === 0 ? [] : toIndexKeys(covering, key, value).filter((entry) => entry !== null)
+    })
+  }
+
+  /** For each range, a prefix of the keys whose writes may change it. For an index, that is its collection's. */
+  findStems(): ReadonlyArray<string> {
+    return this.ranges.map((range) => findIndexed(range.from)?.prefix ?? findStem(range))
   }
 
   has(key: string): boolean {

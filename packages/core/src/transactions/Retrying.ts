@@ -49,10 +49,10 @@ const repeat = Effect.fnUntraced(function*<A, E, R>(
     yield* attempt.checkLateWrites()
     if (attempt.writes.size + attempt.guards.length === 0) return exit.value
     for (const { indexes } of attempt.collections) {
-      if (indexes !== null) yield* indexes.awaitWritable(deadline.timeout())
+      if (indexes !== null) yield* indexes.awaitWritable(deadline.timeout(), false)
     }
     const commit = yield* prepareCommit(attempt)
-    if ((yield* turn.awaitRivals(attempt)) && attempt.reader.revision !== undefined) continue
+    if ((yield* turn.awaitRivals(attempt, commit)) && attempt.reader.revision !== undefined) continue
     // A commit just before the deadline would end a series of clear conflicts with an unknown outcome.
     const reserveMs = runs === 1 ? 0 : turn.reserveMs
     if (deadline.left() <= reserveMs) return yield* late(runs, turn)

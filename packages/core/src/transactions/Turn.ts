@@ -11,7 +11,6 @@
 import { Array as Arr, Effect, Fiber } from "effect"
 import { maxTxnOperations, maxWideTxnOperations } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
-import { findStem } from "../domain/KeyInterval.ts"
 import { checkEveryMs, drawTicketKey, limitTurn, linePrefix, readTicketMs } from "../recipes/Tickets.ts"
 import { identifyStore } from "../requests/StoreIdentity.ts"
 import { Op } from "../Txn.ts"
@@ -47,10 +46,11 @@ interface OwnTicket {
 }
 
 /** If no single key is known, one in a listed range has changed. */
-const nameContested = (key: string | undefined, { ranges }: Attempt["reads"]): string | undefined => {
+const nameContested = (key: string | undefined, reads: Attempt["reads"]): string | undefined => {
   if (key !== undefined) return JSON.stringify(key)
-  const stems = ranges.slice(0, 3).map((range) => JSON.stringify(findStem(range)))
-  return stems.length === 0 ? undefined : `the keys below ${stems.join(" or ")}${ranges.length > 3 ? " or others" : ""}`
+  const stems = [...new Set(reads.findStems())]
+  const named = stems.slice(0, 3).map((stem) => JSON.stringify(stem)).join(" or ")
+  return stems.length === 0 ? undefined : `the keys below ${named}${stems.length > 3 ? " or others" : ""}`
 }
 
 const findCommonStem = (stems: ReadonlyArray<string>): string =>
@@ -112,12 +112,13 @@ export class Turn {
   }
 
   /** Call it before a commit. Returns true if it had to wait, so that the function's reads are probably outdated. */
-  awaitRivals({ reads, writes }: Attempt): Effect.Effect<boolean> {
+  awaitRivals({ reads, writes }: Attempt, { ops }: Commit): Effect.Effect<boolean> {
     const { deadline, rivals: { lines, tickets } } = this
     const keys = [...writes.keys()]
     this.runMs = deadline.now() - this.runBegan
+    const nameLines = (): ReadonlyArray<string> => reads.nameLines([...keys, ...reads.findIndexEntries(ops)])
     const ready = this.place === null
-      ? (this.place = lines.enter(reads.nameLines(keys), deadline, this.runMs + this.reserveMs)).ready
+      ? (this.place = lines.enter(nameLines(), deadline, this.runMs + this.reserveMs)).ready
       : null
     const awaitKnown = (): Effect.Effect<boolean> =>
       this.findAhead(tickets.latest, keys) === undefined ? Effect.succeed(false) : this.awaitTickets(keys)
@@ -204,7 +205,7 @@ export class Turn {
       const { ticket } = this
       const changed = yield* this.findChanged({ reads }, minRevision)
       if (ticket === null && changed.length > 0) return yield* this.takeTicket(changed[0]!)
-      const stems = changed.length > 0 ? changed : reads.ranges.map(findStem)
+      const stems = changed.length > 0 ? changed : reads.findStems()
       if (stems.length === 0 || !this.isLate(widenAfterMs)) return
       const isCovered = (stem: string): boolean => ticket !== null && isTicketFor(ticket.key, stem)
       if (changed.some(isCovered) || stems.every(isCovered)) return

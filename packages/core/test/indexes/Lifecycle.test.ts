@@ -68,6 +68,8 @@ describe("a declaration", () => {
       assert.match(cluster.call(leader, failure(call)), /^InvalidRequest: indexes need .*distkv upgrade --finish/)
     }
     assert.isBelow(cluster.now - began, 100)
+    cluster.fork(leader, Effect.ignore(users.set("a", { mail: "a" })))
+    assert.isFalse(cluster.call(leader, users.delete("a")).deleted)
     cluster.call(leader, Effect.andThen(plain.set("b", { mail: "b" }), users.get("b")))
     setLevel(cluster, 5)
     cluster.call(leader, finishUpgrade)
@@ -100,11 +102,10 @@ describe("during the filling", () => {
   })
 
   // fails-with: delete-overtakes-a-waiting-write
-  it("callers that do not wait keep the order of their writes", () => {
+  it("callers that do not wait keep the order of their writes, also through a collection each", () => {
     const { cluster, follower } = withOlderRecords(60)
-    const users = cluster.call(follower, makeUsers)
     const revisions: Array<number> = []
-    for (let n = 0; n < 200; n++) {
+    for (const [n, users] of cluster.call(follower, Effect.replicateEffect(makeUsers, 200)).entries()) {
       const write = n % 7 === 6 ? users.delete("a") : users.set("a", { mail: `a${n}` })
       cluster.fork(
         follower,

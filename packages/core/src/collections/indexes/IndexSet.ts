@@ -34,8 +34,6 @@ export class IndexSet {
   private readonly all: ReadonlyArray<Declaration>
   private readonly unique: ReadonlyArray<Declaration>
   private readonly uniquePaths: ReadonlyArray<ReadonlyArray<string>>
-  /** How many writes of each key wait for the unique indexes. */
-  private readonly waiting = new Map<string, number>()
 
   private constructor(kv: Store, specs: ReadonlyMap<string, IndexSpec>) {
     this.kv = kv
@@ -88,17 +86,21 @@ export class IndexSet {
     })
   }
 
-  /** Waits until the unique indexes are ready. Returns the rest of the timeout. */
+  /** Waits until the unique indexes are ready. Returns the rest of the timeout. A refused index stops no delete. */
   readonly awaitWritable = Effect.fnUntraced({ self: this }, function*(
     this: IndexSet,
-    timeoutMs: number
+    timeoutMs: number,
+    isDelete: boolean
   ): Effect.fn.Return<number, ReadError> {
     const deadline = (yield* now) + timeoutMs
     yield* this.declare
     for (const one of this.unique) {
       if (one.isWritable) continue
       const waited = one.awaitReady(this.kv, deadline - (yield* now))
-      yield* Effect.catch(waited, (error) => one.isWritable ? Effect.void : Effect.fail(error))
+      yield* Effect.catch(
+        waited,
+        (error) => one.isWritable || (isDelete && error._tag === "InvalidRequest") ? Effect.void : Effect.fail(error)
+      )
     }
     return Math.max(1, deadline - (yield* now))
   })
@@ -114,20 +116,26 @@ export class IndexSet {
     write: (options: Options) => Effect.Effect<A, E>
   ): Effect.Effect<A, E | ReadError> {
     return Effect.suspend((): Effect.Effect<A, E | ReadError> => {
-      const { unique, waiting } = this
-      if (isDelete ? !waiting.has(key) : unique.every(({ isWritable }) => isWritable)) {
-        return Effect.flatMap(this.declare, () => write(options))
-      }
+      const { unique } = this
+      const isFree = isDelete
+        ? !unique.some(({ waitingWrites }) => waitingWrites.has(key))
+        : unique.every(({ isWritable }) => isWritable)
+      if (isFree) return Effect.flatMap(this.declare, () => write(options))
       const total = checkTimeout(writeOptions.call, { timeout: options?.timeout })
       if (total instanceof InvalidRequest) return Effect.fail(total)
-      waiting.set(key, (waiting.get(key) ?? 0) + 1)
-      const leave = Effect.sync(() =>
-        waiting.get(key) === 1 ? waiting.delete(key) : waiting.set(key, waiting.get(key)! - 1)
-      )
+      this.countWaiting(key, 1)
       return Effect.flatMap(
-        Effect.ensuring(this.awaitWritable(total), leave),
+        Effect.ensuring(this.awaitWritable(total, isDelete), Effect.sync(() => this.countWaiting(key, -1))),
         (timeout) => write({ ...options, timeout })
       )
     })
+  }
+
+  private countWaiting(key: string, change: number): void {
+    for (const { waitingWrites } of this.unique) {
+      const count = (waitingWrites.get(key) ?? 0) + change
+      if (count === 0) waitingWrites.delete(key)
+      else waitingWrites.set(key, count)
+    }
   }
 }

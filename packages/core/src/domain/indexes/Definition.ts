@@ -1,7 +1,8 @@
 /** What defines an index, which definitions are valid, and what the store tells about one. */
 import { Schema } from "effect"
 import { isKey, Key } from "../Entry.ts"
-import { toCopyKey } from "./Layout.ts"
+import type { IndexShape } from "./IndexKeys.ts"
+import { toCopyKey, toEntryBase } from "./Layout.ts"
 
 /** The level of a cluster from which it has indexes, and their keys are closed to writers. */
 export const indexLevel = 5
@@ -75,6 +76,12 @@ export const findSpecFlaw = (prefix: string, on: unknown): string | null => {
 }
 
 export const isSameSpec = (a: IndexSpec, b: IndexSpec): boolean => toCopyKey(a) === toCopyKey(b)
+
+export const toIndexShape = ({ on, prefix }: IndexSpec, id: number): IndexShape => ({
+  prefix,
+  base: toEntryBase(prefix, id),
+  paths: on.map((path) => path.split("."))
+})
 
 /** The name of an index in messages. */
 export const describeIndex = ({ on, prefix, unique }: IndexSpec): string =>

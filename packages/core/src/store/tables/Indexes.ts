@@ -6,9 +6,15 @@
  * Invariant: no two indexes have the same definition, and at most four that are not being dropped cover one key.
  */
 import { allocate, putU64 } from "../../domain/Bytes.ts"
-import { type IndexSpec, IndexState, type IndexStatus, isSameSpec } from "../../domain/indexes/Definition.ts"
+import {
+  type IndexSpec,
+  IndexState,
+  type IndexStatus,
+  isSameSpec,
+  toIndexShape
+} from "../../domain/indexes/Definition.ts"
 import type { IndexShape } from "../../domain/indexes/IndexKeys.ts"
-import { indexRoot, toEntryBase } from "../../domain/indexes/Layout.ts"
+import { indexRoot } from "../../domain/indexes/Layout.ts"
 import type { SessionId } from "../../domain/Position.ts"
 import { putSessionKey, sessionKeyBytes, type SessionRow } from "../../domain/SessionRow.ts"
 import { ByteReader } from "../../formats/ByteReader.ts"
@@ -26,6 +32,7 @@ export interface Index extends IndexStatus, Omit<IndexShape, "prefix"> {
 
 /** An index whose filling has not begun. */
 export const makeIndex = ({ on, prefix, unique }: IndexSpec, id: number): Index => ({
+  ...toIndexShape({ on, prefix, unique }, id),
   prefix,
   on,
   unique,
@@ -34,9 +41,7 @@ export const makeIndex = ({ on, prefix, unique }: IndexSpec, id: number): Index 
   filled: 0,
   duplicates: 0,
   overlong: 0,
-  cursor: prefix,
-  base: toEntryBase(prefix, id),
-  paths: on.map((path) => path.split("."))
+  cursor: prefix
 })
 
 export class Indexes implements RowTable {

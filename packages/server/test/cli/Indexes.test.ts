@@ -3,7 +3,7 @@ import { Collection, DistKv } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { onNode } from "../http/Harness.ts"
-import { deleteKeys, exportKeys, importAsJson, importFile, readStore, run, toLine } from "./import/Importing.ts"
+import { deleteKeys, exportKeys, importFile, readStore, run, toLine } from "./import/Importing.ts"
 
 const makeUsers = Effect.gen(function*() {
   const users = yield* Collection.make("users/", Schema.Unknown, {
@@ -46,7 +46,8 @@ it.live("an export has the entries, which import skips, and set and import get t
     const [before, file] = [yield* readStore, yield* exportKeys()]
     assert.include(yield* deleteKeys, { deleted: 2 })
     assert.isEmpty((yield* users.index.byMail.list()).entries)
-    yield* importAsJson(file)
+    const { stderr, stdout } = yield* importFile(file)
+    assert.deepStrictEqual([/^2 new, .* 3 skipped/.test(stdout), stderr.includes("--include")], [true, false], stdout)
     assert.deepStrictEqual([yield* readStore, Object.keys(before).length], [before, 5])
     for (const write of [run("set", "users/c", '{"mail":"a"}'), importFile(toLine("users/c", '{"mail":"a"}'))]) {
       const { status, stderr } = yield* write

@@ -14,19 +14,14 @@
 import { Clock, Effect, Exit, Result } from "effect"
 import type { DistKv } from "../../DistKv.ts"
 import { DeadlineExceeded, InvalidRequest, type ReadError, type ServiceError } from "../../DistKvError.ts"
-import {
-  describeIndex,
-  indexLevelRefusal,
-  type IndexSpec,
-  type IndexStatus,
-  isSameSpec
-} from "../../domain/indexes/Definition.ts"
+import { describeIndex, type IndexSpec, type IndexStatus, isSameSpec } from "../../domain/indexes/Definition.ts"
 import { findIndexStatuses, type IndexRequest } from "../../domain/indexes/IndexRequest.ts"
 import { toCopyKey } from "../../domain/indexes/Layout.ts"
 import { monotonicMs } from "../../domain/Milliseconds.ts"
 import { isTransient } from "../../recipes/Retry.ts"
 import { now, pauseAfter, sleepUntil } from "../../recipes/Store.ts"
 import { invalid } from "../../requests/Checks.ts"
+import { explainOlderNode } from "../../requests/IndexChecks.ts"
 import { outsideOfRun } from "../../requests/slips/FiberCalls.ts"
 import { identifyStore } from "../../requests/StoreIdentity.ts"
 import { warnSparingly } from "../../requests/Warnings.ts"
@@ -46,12 +41,9 @@ const pollMs = { shortest: 10, longest: 250 }
 /** After a failure, calls that do not wait for the index begin another declaration only this much later. */
 const backgroundPauseMs = 5000
 
-/** How a node of 0.8.0 or earlier refuses the request, over frames and over HTTP. */
-const unknownField = /unknown option "index"|^not a transaction: .* at \["index"\]/
-
 /** Lookups have no errors of writes. A declaration that has failed can be repeated, whatever its outcome. */
 const toReadError = (spec: IndexSpec, error: ServiceError): ReadError => {
-  if (error._tag === "InvalidRequest") return unknownField.test(error.message) ? invalid(indexLevelRefusal) : error
+  if (error._tag === "InvalidRequest") return explainOlderNode(error)
   if (error._tag === "Shutdown" || error._tag === "StorageFailed" || error._tag === "NoLeader") return error
   return invalid(`${describeIndex(spec)} cannot be declared: ${error.message}`)
 }
@@ -63,6 +55,8 @@ export class Declaration {
   ready: ReadyIndex | null = null
   /** True once writes no longer wait. */
   isWritable = false
+  /** How many writes of each key wait, in any collection with this index. */
+  readonly waitingWrites: Map<string, number> = new Map()
   /** The last state that the store has told. Once there is one, a missing index has been dropped. */
   private status: IndexStatus | null = null
   /** Why the last request has failed, if it has. */
@@ -175,7 +169,8 @@ export class Declaration {
   private end(kv: Store, exit: Exit.Exit<ReadyIndex | null, ServiceError>): Effect.Effect<void> {
     return Effect.clockWith((clock) => {
       const { spec, waiters } = this
-      const error = Result.getOrUndefined(Exit.findError(exit))
+      const result = Exit.mapError(exit, (failure) => toReadError(spec, failure)) as Exit.Exit<ReadyIndex, ReadError>
+      const error = Result.getOrUndefined(Exit.findError(result))
       const isForbidden = error instanceof InvalidRequest && error.denied === "Forbidden"
       const warns = error !== undefined && (isForbidden ? !this.isWritable : waiters.size === 0)
       this.isRunning = false
@@ -183,7 +178,6 @@ export class Declaration {
       this.nextBackgroundAt = monotonicMs(clock) + backgroundPauseMs
       this.ready = Exit.isSuccess(exit) ? exit.value : null
       this.isWritable ||= isForbidden || this.ready !== null
-      const result = Exit.mapError(exit, (failure) => toReadError(spec, failure)) as Exit.Exit<ReadyIndex, ReadError>
       for (const waiter of Array.from(waiters)) waiter(result)
       return warns
         ? warnSparingly(kv, "index", `this process has not declared ${describeIndex(spec)}: ${error.message}`)

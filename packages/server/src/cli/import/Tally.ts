@@ -82,6 +82,8 @@ export class Tally {
 
   #listNotices(): ReadonlyArray<string> {
     const { etcdEmpty, etcdValues, flags, namespaces } = this.#losses
+    // The keys of indexes cannot be written.
+    const mayInclude = [...this.#prefixes.values()].some(({ kind }) => kind !== "indexes")
     const rows: ReadonlyArray<readonly [applies: boolean, text: string]> = [
       [flags > 0, `Consul's flags of ${countKeys(flags)} are not imported`],
       [
@@ -94,7 +96,7 @@ export class Tally {
         "all values of this export are empty. If it was made with --keys-only, export again without that, and import " +
         "with --overwrite"
       ],
-      [this.skips.internal > 0, "if skipped records are keys of your own, import them with --include PREFIX"]
+      [mayInclude, "if skipped records are keys of your own, import them with --include PREFIX"]
     ]
     return rows.flatMap(([applies, text]) => applies ? [text] : [])
   }

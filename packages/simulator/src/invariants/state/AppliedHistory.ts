@@ -1,6 +1,13 @@
 /** The effects of the committed log, recorded once for the whole cluster: each command with its revision. */
 import type { LogEntry, Outcome } from "@distkv/core"
-import { type Command, type CommandOf, decodeCommand, sequenceOf, sessionOf } from "@distkv/core/internal/simulator"
+import {
+  type Command,
+  type CommandOf,
+  decodeCommand,
+  sequenceOf,
+  sessionOf,
+  ticketsPrefix
+} from "@distkv/core/internal/simulator"
 
 const noOp: Command = { _tag: "NoOp" }
 
@@ -39,15 +46,16 @@ export class AppliedHistory {
     const isExecuted = this.isFirst(entry, outcome)
     const command = isExecuted ? decodeCommand(entry.record) : noOp
     this.commands.push({ index: entry.index, isExecuted, command, outcome })
-    // The values of leases, locks and counters, and distkv's own keys, are in no history of calls.
-    if ("key" in command && /^(l|n|\.distkv)\//.test(command.key)) return
+    // The values of leases, locks and counters, and the tickets of `modify` and of transactions, are in no history of
+    // calls. Neither are the writes to the keys of indexes, which the store must refuse.
+    if ("key" in command && (/^[ln]\//.test(command.key) || command.key.startsWith(ticketsPrefix))) return
+    if (outcome._tag === "IndexRefused" && outcome.flaw === "closed") return
     if ("key" in command && command.key.startsWith("t/")) this.noteMarks(command, outcome, entry.index)
     else if (command._tag === "Put") this.noteValue(textOf(command.value), entry.index)
     if (command._tag === "GuardedTxn" && outcome._tag === "TxnDone") {
       for (const operation of outcome.succeeded ? command.whenHeld : command.otherwise) {
-        if (operation._tag === "Set" && !/^(l|n|lock|election|\.distkv)\//.test(operation.key)) {
-          this.noteValue(textOf(operation.value), entry.index)
-        }
+        if (operation._tag !== "Set" || operation.key.startsWith(ticketsPrefix)) continue
+        if (!/^(l|n|lock|election)\//.test(operation.key)) this.noteValue(textOf(operation.value), entry.index)
       }
     }
     if (command._tag === "Txn") {

@@ -9,6 +9,7 @@ import { assert, it } from "@effect/vitest"
 import { globSync, readFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import { join } from "node:path"
+import eighth from "./eighthRelease/recorded/values.json" with { type: "json" }
 import fifth from "./fifthRelease/recorded/values.json" with { type: "json" }
 import fourth from "./fourthRelease/recorded/values.json" with { type: "json" }
 import second from "./secondRelease/recorded/values.json" with { type: "json" }
@@ -16,7 +17,7 @@ import seventh from "./seventhRelease/recorded/values.json" with { type: "json" 
 import third from "./thirdRelease/recorded/values.json" with { type: "json" }
 
 const packages = join(import.meta.dirname, "..", "..")
-const values = Object.entries({ second, third, fourth, fifth, seventh }).flatMap(([release, recorded]) =>
+const values = Object.entries({ second, third, fourth, fifth, seventh, eighth }).flatMap(([release, recorded]) =>
   Object.entries(recorded).map(([entry, names]) => ({ release, entry, names: names.split(" ") }))
 )
 

@@ -4,8 +4,10 @@ import { z } from "zod"
 
 const kv = await open({ dataDir: "./data", thread: true })
 
-await kv.set("greeting", "hello")
-console.log((await kv.get("greeting"))?.text())
+const User = z.object({ email: z.email() })
+const users = kv.collection("users/", User, { indexes: { byEmail: { on: ["email"], unique: true } } })
+await users.set("ann", { email: "ann@example.com" })
+console.log((await users.index.byEmail.get(["ann@example.com"]))?.key) // ann
 
 const mails = kv.queue("mails", z.object({ to: z.email() })) // typed jobs, stored on disk
 mails.work(({ data }) => console.log("mail to", data.to)) // retried if it throws

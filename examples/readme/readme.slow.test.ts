@@ -67,12 +67,12 @@ it("the README shows the files of this folder", () => {
   assert.deepStrictEqual([app, withEffect, exploration], ["app.ts", "effect.ts", "explore.ts"].map(read))
 })
 
-it.live("the Express program reads its key, runs its job and its schedule, and takes the lock", () =>
+it.live("the Express program finds its user, runs its job and its schedule, and takes the lock", () =>
   Effect.gen(function*() {
     const { call, output } = yield* start(yield* makeProject(app))
     yield* call("POST", "/mails", { to: "ann@example.com" })
     yield* waitFor(Effect.sync(output), (text) => text.includes("mail to ann@example.com"))
-    assert.match(output(), /^hello$/m)
+    assert.match(output(), /^ann$/m)
     assert.isAbove((yield* call("POST", "/invoices")).token, 0)
     yield* waitFor(Effect.sync(output), (text) => /^report .*[05]\.000Z$/m.test(text))
   }))

@@ -6,7 +6,7 @@ import { findPostgres } from "./workflows/Postgres.ts"
 
 /** Each is the name of a section, followed by its arguments. */
 export const manualRuns: ReadonlyArray<ReadonlyArray<string>> = [
-  "ordinary --only distkv,redis --rows idle,sets,gets,jobs,backlog,hits",
+  "ordinary --only distkv,threadless,redis --rows idle,sets,gets,stale,jobs,backlog,hits",
   "redis --only three,redis --rows get-follower,set-follower,sets-64,gets-64,sets-piped,gets-piped,job,backlog",
   "client --only client,etcd --rows writes,reads,locks",
   "peers --clients 64",
@@ -16,6 +16,7 @@ export const manualRuns: ReadonlyArray<ReadonlyArray<string>> = [
   "failover --voters 3",
   "footprint --rows start",
   "growth --keys 3000000 --rounds 3",
+  "indexes",
   "ttl",
   `overload --rows ${chartedRows.join(",")}`
 ].map((line) => line.split(" "))

@@ -29,6 +29,8 @@ export interface Backend {
   /** Returns a function that counts a request. It is exact if the side has no other way. */
   readonly makeLimiter: (exact: boolean) => (key: string) => Promise<unknown>
   readonly keys: Backend["cache"]
+  /** Only with an embedded node. It reads the node's own copy. */
+  readonly getStale?: (key: string) => Promise<unknown>
   /** Only with an embedded node. */
   readonly countVoters?: () => Promise<number>
   readonly increment: (key: string) => Promise<unknown>
@@ -82,6 +84,7 @@ const openNode = async (options: Promises.NodeOptions, project: string | undefin
     schedule: async () => kv.cron("report", yearly, () => {}),
     makeLimiter,
     keys: kv,
+    getStale: (key) => kv.get(key, { consistency: "stale" }),
     countVoters: async () => (await kv.status()).members.filter(({ standing }) => standing === "voter").length,
     isOwner: () => kv.status().then(({ nodeId, redis, role }) => role === "leader" && redis?.owner === nodeId),
     increment: (key) => kv.increment(key, { window: windowMs }),

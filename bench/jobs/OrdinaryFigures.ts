@@ -10,6 +10,7 @@ import { summarizeRounds } from "./Turns.ts"
 export const ordinaryRows = {
   sets: { label: "50 sets a second", rate: 50, warm: 3000, most: 6 },
   gets: { label: "200 gets a second", rate: 200, warm: 3000, most: 3.5 },
+  stale: { label: "200 stale gets a second", rate: 200, warm: 3000, most: null },
   jobs: { label: "30 jobs a second", rate: 30, warm: 900, most: 3 },
   idle: { label: "an idle second, with five queues and a schedule", rate: 1, warm: 0, most: 8 },
   backlog: { label: "a backlog of jobs", rate: 700, warm: 4500, most: 2.5 },
@@ -19,7 +20,7 @@ export const ordinaryRows = {
 export type OrdinaryRow = keyof typeof ordinaryRows
 
 /** The names for `--only`. */
-export const allSides = ["distkv", "protocol", "release", "redis"] as const
+export const allSides = ["distkv", "threadless", "protocol", "release", "redis"] as const
 export type SideName = typeof allSides[number]
 
 /** One side in one row. The amounts are for one call, job or idle second. */

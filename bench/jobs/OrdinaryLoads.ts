@@ -20,6 +20,7 @@ const call = (step: Step["ask"]): OrdinaryLoad["run"] => async ({ ask }, each, m
 export const ordinaryLoads: Readonly<Record<OrdinaryRow, OrdinaryLoad>> = {
   sets: { run: call("spreadSets") },
   gets: { before: "fillKeys", run: call("spreadGets") },
+  stale: { before: "fillKeys", run: call("spreadStaleGets") },
   jobs: {
     before: "work",
     after: "stopWork",

@@ -118,6 +118,7 @@ const steps = {
   },
   spreadSets: spreadOverKeys(1000, ({ keys }) => (key) => keys.set(key, value)),
   spreadGets: spreadOverKeys(cacheKeys.length, ({ keys }) => (key) => keys.get(key)),
+  spreadStaleGets: spreadOverKeys(cacheKeys.length, ({ getStale, keys }) => getStale ?? ((key) => keys.get(key))),
   spreadHits: spreadOverKeys(1000, ({ makeLimiter }) => makeLimiter(true)),
   spreadInexactHits: spreadOverKeys(1000, ({ makeLimiter }) => makeLimiter(false)),
   spreadJobs: (jobs: number, ms: number) => opening.then(({ add }) => spread(jobs, ms, () => add(now()))),

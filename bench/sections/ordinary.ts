@@ -27,13 +27,14 @@ import type { Section } from "../Section.ts"
 
 const lastRelease = "0.4.0"
 
-const startInstalled = async (folder: string, file: string): Promise<Replicas> => {
+const startInstalled = async (folder: string, file: string, thread = true): Promise<Replicas> => {
   await install(folder, resolve(file))
-  return await startEmbedded(folder, folder)
+  return await startEmbedded(folder, folder, undefined, thread)
 }
 
 const starts: Readonly<Record<SideName, (folder: string, options: Options) => Promise<Replicas>>> = {
   distkv: async (folder, { packed }) => startInstalled(folder, packed ?? (await packOwn()).distkv),
+  threadless: async (folder, { packed }) => startInstalled(folder, packed ?? (await packOwn()).distkv, false),
   release: async (folder, { against = lastRelease }) =>
     startInstalled(
       folder,
@@ -103,18 +104,19 @@ const makeTable = (raw: ReadonlyArray<Costs>): Table => ({
 const measure = async (testbed: Testbed, options: Options): Promise<void> => {
   const rows = select("--rows", Object.keys(ordinaryRows) as Array<OrdinaryRow>, options.rows)
   const names = select("--only", allSides, options.only)
-    .filter((side) => hasRedis() || side === "distkv" || side === "release")
+    .filter((side) => hasRedis() || (side !== "redis" && side !== "protocol"))
   if (!hasRedis()) console.error("Redis is missing, and its sides are skipped: apt-get install redis-server")
   needTool("ss", "apt-get install iproute2")
   const plan = makePlan(options, { rounds: 3, seconds: 3 })
   const { print, save } = reporter("ordinary", ordinary.title, options)
   const notes = [
     "distkv: three processes with the installed package, each with an embedded node on a thread",
-    `release: the same with ${(options.against ?? lastRelease).split("/").at(-1)}`,
+    "threadless: the same without `thread: true`",
+    `release: like distkv, with ${(options.against ?? lastRelease).split("/").at(-1)}`,
     `redis: three processes with ${bullmq} and ${ioredis}, and Redis ${readRedisVersion()} with appendfsync always`,
     "protocol: the same three processes, each with its own `distkv start --redis`",
     `amounts are those of all processes for one call, job or idle second; ${plan.rounds} rounds of ${plan.seconds} s`,
-    "sides without `exact: false` count exactly in that row"
+    "sides without `exact: false` count exactly in that row, and Redis has no stale gets, so it makes usual ones"
   ]
   const raw: Array<Costs> = []
   const conclude = () =>

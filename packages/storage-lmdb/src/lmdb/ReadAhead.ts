@@ -5,6 +5,9 @@
  * So once the file outgrows the cache, a miss reads one page. The exceptions are large values, and scans for as long as
  * their pages turn out to be neighbours in the file, as they are after a restore or an import in key order. While
  * most of the file fits in the cache, the first scans read ahead in any case, since they need the other pages later.
+ *
+ * A page that was changed later lies elsewhere in the file, and its neighbours there are of no use. So a scan reads
+ * ahead only at a miss that closely follows another.
  */
 import type { MappedFile } from "@distkv/files/internal"
 import { readDiskWaitMs, timeRead } from "../io/DiskWaits.ts"
@@ -17,6 +20,8 @@ export const payingBytes: number = 32 * 1024
 /** Scans are judged after this many waits. If reading ahead did not pay, the next attempt follows after many more. */
 const judgedWaits = 8
 const retryWaits = 1024
+/** A miss within so many bytes of rows after another one is on the next page. */
+const nextPageBytes = 6 * 1024
 /** Scans that read this much without so many waits are cached, and need no system calls. */
 const cachedBytes = 64 * 1024 * 1024
 /** The first scans have as long to warm the cache as a disk of 100 MB/s takes to fill the memory. */
@@ -42,6 +47,8 @@ export class ReadAhead {
   private openScans = 0
   /** Whether scans read ahead, and what they have read and waited since that was decided. */
   private scans = { readsAhead: false, bytes: 0, waitsLeft: 1 }
+  /** The bytes that scans have read since a miss without read-ahead. */
+  private bytesAfterMiss = Infinity
 
   constructor(options: ReadAheadOptions) {
     this.options = options
@@ -116,18 +123,28 @@ export class ReadAhead {
     this.update()
     const waitMs = readDiskWaitMs()
     const result = timeRead(read)
-    scans.bytes += measure(result)
-    const warms = this.warmingMs > 0 && !this.isUrgent
+    const [bytes, hasWaited] = [measure(result), readDiskWaitMs() > waitMs]
+    scans.bytes += bytes
+    this.bytesAfterMiss = !hasWaited ? this.bytesAfterMiss + bytes : this.isOn ? Infinity : 0
+    const { warms } = this
     if (warms) this.warmingMs -= readDiskWaitMs() - waitMs
     if (scans.readsAhead && scans.bytes > cachedBytes) this.scans = { readsAhead: false, bytes: 0, waitsLeft: 1 }
-    else if (readDiskWaitMs() > waitMs && --scans.waitsLeft === 0) {
+    else if (hasWaited && --scans.waitsLeft === 0) {
       const readsAhead = !scans.readsAhead || warms || scans.bytes >= judgedWaits * payingBytes
       this.scans = { readsAhead, bytes: 0, waitsLeft: readsAhead ? judgedWaits : retryWaits }
     }
     return result
   }
 
-  private update(isOn = this.openScans > 0 && this.scans.readsAhead): void {
+  private get warms(): boolean {
+    return this.warmingMs > 0 && !this.isUrgent
+  }
+
+  private get scanReadsAhead(): boolean {
+    return this.openScans > 0 && this.scans.readsAhead && (this.warms || this.bytesAfterMiss < nextPageBytes)
+  }
+
+  private update(isOn = this.scanReadsAhead): void {
     if (isOn !== this.isOn) this.map?.setReadAhead(isOn)
     this.isOn = isOn
   }

@@ -46,8 +46,26 @@ describe("a file that is larger than the cache", () => {
   it("reads ahead in a scan whose pages are neighbours, and not after it", () => {
     const { kernel, readAhead, readRows } = openLargeFile()
     assert.lengthOf([...readAhead.scan(readRows(30_000, 100))], 30_000)
-    assert.isBelow(kernel.misses, 310)
+    // Each stretch takes one miss that reads a page, and one that reads ahead.
+    assert.isBelow(kernel.misses, 2 * 310)
     assert.isFalse(kernel.readsAhead)
+  })
+
+  it("does not read the neighbours of a page that a later write has moved away", () => {
+    const { kernel, readAhead } = openLargeFile()
+    let wasted = 0
+    function* readRows(): Generator<typeof row> {
+      for (let i = 0, cached = 0; i < 30_000; i++, cached--) {
+        const isMoved = i % 100 === 50
+        if (isMoved || cached === 0) kernel.now++
+        if (isMoved && kernel.readsAhead) wasted++
+        if (cached === 0) cached = kernel.readsAhead ? 256 : 3
+        yield row
+      }
+    }
+    assert.lengthOf([...readAhead.scan(readRows())], 30_000)
+    assert.isBelow(wasted, 30)
+    assert.isBelow(kernel.now, 700)
   })
 
   it("rarely tries that if they are scattered", () => {

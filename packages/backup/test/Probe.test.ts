@@ -61,7 +61,7 @@ it("a server that lets the losers wait for a lock does not hold up the probe", (
 })
 
 // fails-with: trusts-an-overwritten-claim
-it.each<Partial<Head>>([{}, { term: 2 as Head["term"], standing: "dead" }])(
+it.each<Partial<Head>>([{}, { term: 2, standing: "dead" }])(
   "of two writers that begin or end a cluster, one wins although a race has passed the probe (%o)",
   (change) => {
     const world = new BucketWorld()

@@ -2,7 +2,7 @@
  * Checks that a bucket can hold a chain: of several writers of one key, only one may succeed.
  *
  * Each check uses a new key and removes it. An object that stayed would stop the store once the bucket has archived it,
- * or has retired its encryption key. Releases before 0.9.0 create the key `probe` if it is missing, so it is left alone.
+ * or has retired its encryption key. The key `probe` is left to releases before 0.9.0, which create it.
  */
 import { type Bucket, BucketFailed } from "@distkv/core/internal/backup"
 import { Clock, Duration, Effect, Fiber, Random, type Scope } from "effect"

@@ -26,7 +26,7 @@ export class Runner {
   started: Promise<unknown> = Promise.resolve()
   /** False once `close` has begun. */
   takesTasks = true
-  /** Ends the scans that nobody can read any more. Null in a simulation, which must not depend on garbage collection. */
+  /** Ends the scans that nobody can reach. Null in a simulation, which must not depend on garbage collection. */
   unreachableScans: FinalizationRegistry<Task> | null = new FinalizationRegistry((task) => void task.stop())
   readonly workers: WorkerGroup = new WorkerGroup()
   private readonly forkCall: Fork

@@ -39,7 +39,7 @@ const readWith = (bundle: string | undefined): Promise<string> => {
   const said: Array<unknown> = []
   return openBucket({ url: "s3://shop/kv", endpoint, credentials: { accessKeyId: "id", secretAccessKey: "key" } }).pipe(
     Effect.flatMap((bucket) => bucket.read("a")),
-    Effect.match({ onFailure: ({ message }) => message, onSuccess: (bytes) => new TextDecoder().decode(bytes!) }),
+    Effect.match({ onFailure: ({ message }) => message, onSuccess: (bytes) => new TextDecoder().decode(bytes) }),
     Effect.map((result) => [...said, result].join("\n")),
     Effect.provide(Logger.layer([Logger.make(({ message }) => said.push(message))])),
     Effect.runPromise

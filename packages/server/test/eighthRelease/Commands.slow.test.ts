@@ -1,4 +1,4 @@
-/** Scripts of the eighth release. They use the command `import` with each of its own flags, and verify a backup file. */
+/** Scripts of the eighth release. They use `import` with each of its own flags, and verify a backup file. */
 import { assert, beforeAll, it } from "@effect/vitest"
 import { writeFileSync } from "node:fs"
 import { join } from "node:path"
@@ -27,7 +27,8 @@ it("import stores each format, and verify checks a backup file", { timeout }, as
   for (const [name, text] of Object.entries(exported)) writeFileSync(join(shell.directory, name), text)
   const flags = { "data-dir": "n1", bootstrap: true, raft: anyPort, http: anyPort }
   const server = await shell.start("start", { flags }, "ready")
-  const runImport = (file: string, more: Flags = {}) => shell.run("import", { args: [file], flags: { ...node, ...more } })
+  const runImport = (file: string, more: Flags = {}) =>
+    shell.run("import", { args: [file], flags: { ...node, ...more } })
   const get = async (key: string) => (await shell.run("get", { args: [key], flags: node })).trim()
 
   assert.include(await runImport("own.json"), "0 new, 0 equal, 0 different, 1 skipped")

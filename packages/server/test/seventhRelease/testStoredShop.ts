@@ -43,7 +43,9 @@ export const testStoredShop = (stored: Stored): void => {
     }
   })
 
-  const crashedNode = Layer.unwrap(Effect.map(drawAddress, (raft) => layerNode({ dataDir: join(folder, "node"), raft })))
+  const crashedNode = Layer.unwrap(
+    Effect.map(drawAddress, (raft) => layerNode({ dataDir: join(folder, "node"), raft }))
+  )
 
   it.live("the directory opens with all its keys, jobs and history", () =>
     Effect.gen(function*() {

@@ -28,7 +28,7 @@ export class CopyFiles {
 
   add(copy: CopyInFile): void {
     this.copies.add(copy)
-    this.endLoan ??= this.volume.lend({ review: () => void this.trim() })
+    this.endLoan ??= this.volume.lend({ review: () => this.trim() })
   }
 
   delete(copy: CopyInFile): void {
@@ -39,7 +39,7 @@ export class CopyFiles {
   }
 
   /** Keeps the files that were read last. */
-  private trim(): void {
+  private trim(): undefined {
     const pausedBefore = performance.now() - pauseMs
     const paused = [...this.copies].filter(({ readAt }) => readAt < pausedBefore).sort((a, b) => b.readAt - a.readAt)
     let leftBytes = Math.max(leastBytes, storeSizes * this.volume.pages.usedBytes)

@@ -39,6 +39,6 @@ export const findProvider = (endpoint: URL | null): Provider => {
   return /(^|\.)(tigris\.dev|t3\.storage(api)?\.dev)$/.test(host) ? tigris : s3
 }
 
-/** True for the endpoints of Tigris, also as Railway offers it. They take the name of a newer bucket only in the host. */
+/** True for the endpoints of Tigris, also as Railway offers it. A newer bucket's name must be in the host. */
 export const wantsBucketInHost = ({ hostname }: URL): boolean =>
   /^(fly\.storage\.tigris|t3\.storage(api)?)\.dev$/.test(hostname)

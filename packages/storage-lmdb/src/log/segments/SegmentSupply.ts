@@ -20,7 +20,7 @@ const atOnce: RetryOptions = { waitMs: 0 }
 /** A file that is in use is reported after this many refusals in a row, because a few are normal. */
 const warnAtRefusals = 8
 
-/** The size of the first segment. Each further one has twice the size, so that a new node is small and starts sooner. */
+/** The size of the first segment. Each further one has twice the size, so that a new node starts sooner. */
 const firstBytes = 256 * 1024
 
 export class SegmentSupply {

@@ -148,11 +148,11 @@ it("only the flags of nodes and connections, and the released ones, have variabl
     "member remove: force",
     "member promote: force",
     "member demote: force",
-    "restore: no-tokens node-id raft",
+    "restore: container-memory no-tokens node-id raft",
     "verify: mark-file",
     // It lowers the mark, so it must find the one that the node uses.
     "defrag: mark-file",
-    "recover: force-new-cluster mark-file",
+    "recover: container-memory force-new-cluster mark-file",
     "bench: clients consistency duration keys read-ratio value-size warm-up"
   ], "a new flag of a single command needs the VariableUse none")
 })

@@ -54,7 +54,8 @@ describe("segments in a real directory", () => {
           await log.write({ hardState: null, base: null, reset: false, entries: entries.slice(at, at + 6000) })
           await log.close()
         }
-        assert.deepStrictEqual((await listKibibytes()).slice(0, 4), [256, 512, 1024, 1024])
+        // The first step did not fit into the first segment, which was therefore dropped.
+        assert.deepStrictEqual((await listKibibytes()).slice(0, 3), [512, 1024, 1024])
       })))
 
   it.effect("are synced after each write on macOS, because synchronous writes may stay in the drive's cache", () =>

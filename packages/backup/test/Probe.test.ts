@@ -26,7 +26,7 @@ const probe = (world: BucketWorld, bucket: Bucket): string => {
     onFailure: ({ message }) => message,
     onSuccess: () => "sound"
   })
-  return String(world.replicas.world.runEffect(verdict, T))
+  return String(world.replicas.world.runEffect(verdict, T + 1000))
 }
 
 // fails-with: probes-one-write-at-a-time
@@ -46,6 +46,28 @@ it("a server may turn simultaneous writes away, and may refuse deletions", () =>
     ).pipe(Effect.ensuring(Effect.sync(() => running--)))
   const remove = () => Effect.fail(new BucketFailed({ message: "403", isTransient: false }))
   assert.include(probe(world, { ...sound, create, remove }), "sound")
+})
+
+// fails-with: probe-writes-one-key-too-fast
+it.each([true, false])("a server may take one write a second for each key (it honours conditions: %s)", (isSound) => {
+  const world = new BucketWorld()
+  const sound = makeRacy(world, () => false)
+  const writtenAt = new Map<string, number>()
+  const create: Bucket["create"] = (key, bytes) =>
+    Effect.suspend(() => {
+      const { now } = world.replicas
+      if (now < (writtenAt.get(key) ?? -Infinity) + 1000) return new BucketFailed({ message: "429", isTransient: true })
+      writtenAt.set(key, now)
+      return Effect.map(sound.create(key, bytes), (isNew) => isNew || !isSound)
+    })
+  assert.include(probe(world, { ...sound, create }), isSound ? "sound" : "ignores If-None-Match")
+})
+
+it("a probe that may not read keeps nothing, since a node repeats it for as long as that lasts", () => {
+  const world = new BucketWorld()
+  const read = () => Effect.fail(new BucketFailed({ message: "403", isTransient: false }))
+  assert.include(probe(world, { ...makeRacy(world, () => false), read }), "403")
+  assert.isEmpty(world.bucket.keys())
 })
 
 it("a server that lets the losers wait for a lock does not hold up the probe", () => {

@@ -5,7 +5,7 @@
  * or has retired its encryption key. Releases before 0.9.0 create the key `probe` if it is missing, so it is left alone.
  */
 import { type Bucket, BucketFailed } from "@distkv/core/internal/backup"
-import { Clock, Duration, Effect, Fiber, Random, type Scope } from "effect"
+import { Clock, Duration, Effect, Fiber, Random, Schedule, type Scope } from "effect"
 import { readWallClock } from "../Marks.ts"
 
 export const probesPrefix = "probe-"
@@ -15,6 +15,9 @@ const simultaneousWrites = 8
 
 /** The other writes get at least this much time after the first answer. */
 const leastWaitMs = 250
+
+/** R2 and Google take one write a second for each key, and answer further ones with 429. */
+const rewriteAfterMs = 1100
 
 /** A check may leave its object. After this time it cannot be in use, even with a wrong clock. */
 const abandonedAfterMs = 86_400_000
@@ -56,7 +59,15 @@ const findFlaw = Effect.fnUntraced(function*(
   key: string,
   winners: number
 ): Effect.fn.Return<string | null, BucketFailed> {
-  const [isOverwritten, stored] = yield* Effect.all([bucket.create(key, content), bucket.read(key)], { concurrency: 2 })
+  // Another check would begin with a new key, and be turned away in the same way.
+  const overwrite = Effect.retry(bucket.create(key, content), {
+    while: ({ isTransient }) => isTransient,
+    times: 1,
+    schedule: Schedule.spaced(rewriteAfterMs)
+  })
+  // A failed read must not abort the write, which could then arrive after the removal.
+  const [isOverwritten, read] = yield* Effect.all([overwrite, Effect.result(bucket.read(key))], { concurrency: 2 })
+  const stored = yield* Effect.fromResult(read)
   if (isOverwritten) return `the server of ${bucket.url} ignores If-None-Match, ${remedy}`
   if (winners > 1) return `the server of ${bucket.url} accepts simultaneous writes despite If-None-Match, ${remedy}`
   if (stored !== null) return null
@@ -68,7 +79,11 @@ export const probeBucket = Effect.fnUntraced(function*(bucket: Bucket): Effect.f
   const random = yield* Random.nextIntBetween(0, 2 ** 48)
   const key = `${keyAt(readWallClock(yield* Clock.Clock))}-${random.toString(36)}`
   const { isSettled, winners } = yield* raceForKey(bucket, key)
-  const flaw = yield* findFlaw(bucket, key, winners)
+  const flaw = yield* Effect.catchIf(
+    findFlaw(bucket, key, winners),
+    ({ isTransient }) => !isTransient,
+    ({ message }) => Effect.succeed(message)
+  )
   // An object that stays is left to the pruning, which also reports a missing right to delete.
   if (isSettled) yield* Effect.catch(bucket.remove(key), ({ message }) => Effect.logDebug(message))
   if (flaw !== null) return yield* new BucketFailed({ message: flaw, isTransient: false })

@@ -5,8 +5,7 @@ import { Effect } from "effect"
 import { fileURLToPath } from "node:url"
 import type { BucketOptions } from "./BucketOptions.ts"
 import { fileBucket } from "./FileBucket.ts"
-import { readAuthorities } from "./s3/Authorities.ts"
-import { fetchWithoutPool } from "./s3/fetchWithoutPool.ts"
+import { makeTrustingFetch } from "./s3/Authorities.ts"
 import { s3Bucket } from "./s3/S3Bucket.ts"
 
 const malformed = (): InvalidRequest =>
@@ -17,11 +16,11 @@ export const openBucket = (options: BucketOptions): Effect.Effect<Bucket, Invali
   Effect.suspend(() => {
     const { url } = options
     if (url.startsWith("s3://")) {
-      return Effect.flatMap(readAuthorities(process.env["AWS_CA_BUNDLE"]), (authorities) =>
-        s3Bucket(options, {
-          variables: process.env,
-          fetch: (to, init) => fetchWithoutPool(to, init, authorities)
-        }))
+      const variables = process.env
+      return Effect.flatMap(
+        makeTrustingFetch(variables["AWS_CA_BUNDLE"]),
+        (fetch) => s3Bucket(options, { variables, fetch })
+      )
     }
     if (!/^file:\/\/\/[^?#]*$/.test(url)) return Effect.fail(malformed())
     return Effect.map(Effect.try({ try: () => fileURLToPath(url), catch: malformed }), (path) => fileBucket(url, path))

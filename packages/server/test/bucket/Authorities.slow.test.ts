@@ -50,6 +50,12 @@ it("trusts the authority in AWS_CA_BUNDLE", async () => {
   expect(await readWith("own.crt")).toBe("stored")
 })
 
+it("keeps the process's fetch, which may use a proxy, for a server that it trusts", async () => {
+  vi.stubGlobal("fetch", () => Promise.resolve(new Response("through the proxy")))
+  onTestFinished(() => void vi.unstubAllGlobals())
+  expect(await readWith("other.crt")).toBe("through the proxy")
+})
+
 it("takes a new connection if the server has closed the last one", async () => {
   closesUsedConnections = true
   onTestFinished(() => void (closesUsedConnections = false))

@@ -28,10 +28,16 @@ const findRootCause = (thrown: unknown): unknown => {
 /** OpenSSL's codes for a certificate that no known authority has signed. */
 const unknownAuthority = /SELF_SIGNED_CERT|^UNABLE_TO_(GET_ISSUER_CERT|VERIFY_LEAF_SIGNATURE)/
 
+/** True if `fetch` has thrown this for such a certificate. The request was then not sent. */
+export const isUntrusted = (thrown: unknown): boolean => {
+  const cause = findRootCause(thrown)
+  return isError(cause) && "code" in cause && unknownAuthority.test(String(cause.code))
+}
+
 const describeFailure = (url: URL, thrown: unknown): BucketFailed => {
   const cause = findRootCause(thrown)
   const reason = isError(cause) ? cause.message : describeThrown(cause)
-  if (!(isError(cause) && "code" in cause && unknownAuthority.test(String(cause.code)))) {
+  if (!isUntrusted(thrown)) {
     return new BucketFailed({ message: `no answer from ${url.origin} (${reason})`, isTransient: true })
   }
   const message = `the certificate of ${url.origin} is not trusted (${reason}): set AWS_CA_BUNDLE to the PEM file of ` +

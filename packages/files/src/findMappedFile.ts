@@ -22,14 +22,24 @@ interface Maps {
   readonly advise: (advice: number) => number
 }
 
+/** The shared maps of this file, and of no other: a store on another volume may have the same name and inode number. */
+const listMaps = (path: string): ReadonlyArray<{ readonly address: number; readonly bytes: number }> => {
+  const [real, inode] = [realpathSync(path), String(statSync(path, { bigint: true }).ino)]
+  const rows = [...readFileSync("/proc/self/maps", "utf8").matchAll(/^(\w+)-(\w+) \S+s \S+ (\S+) (\d+) +(.+)$/gm)]
+    .map(([, from, to, device, node, name]) => ({ from: from!, to: to!, device: device!, node, name: name! }))
+  // An overlay file system may show another path or another inode.
+  const maps = rows.some(({ name }) => name === real)
+    ? rows.filter(({ name }) => name === real)
+    : rows.filter(({ name, node }) => node === inode && basename(name) === basename(real))
+  if (new Set(maps.map(({ device, name }) => device + name)).size !== 1) {
+    throw new Error(`/proc/self/maps does not list ${real}`)
+  }
+  return maps.map(({ from, to }) => ({ address: parseInt(from, 16), bytes: parseInt(to, 16) - parseInt(from, 16) }))
+}
+
 /** Node has no call for `madvise`, so this throws without the optional package `koffi`, and also without `/proc`. */
 const findMaps = (path: string): Maps => {
-  const [real, inode] = [realpathSync(path), String(statSync(path, { bigint: true }).ino)]
-  const maps = [...readFileSync("/proc/self/maps", "utf8").matchAll(/^(\w+)-(\w+) \S+ \S+ \S+ (\d+) +(.+)$/gm)]
-    // An overlay file system may show another path or another inode.
-    .filter(([, , , node, name]) => name === real || (node === inode && basename(name!) === basename(real)))
-    .map(([, from, to]) => ({ address: parseInt(from!, 16), bytes: parseInt(to!, 16) - parseInt(from!, 16) }))
-  if (maps.length === 0) throw new Error(`/proc/self/maps does not list ${real}`)
+  const maps = listMaps(path)
   const koffi = loadInstalled("koffi") as typeof Koffi
   const madvise = koffi.load(null).func("madvise", "int", ["uintptr_t", "size_t", "int"])
   return {

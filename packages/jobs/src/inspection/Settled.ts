@@ -32,9 +32,15 @@ export const forget = Effect.fnUntraced(function*(
   while (true) {
     const { entries } = yield* kv.list(page)
     if (entries.length === 0) return
+    // The two keys of a failed job may expire at different revisions, and its id may be used again in between.
+    const { entries: stamps } = yield* kv.getMany(entries.map(({ key }) => element + idIn(key)))
+    const own = stamps.flatMap((stamp, i) =>
+      stamp != null && entries[i]!.key === `${settled}${textOf(stamp.value)}/${idIn(stamp.key)}` ? [stamp] : []
+    )
+    const found = [...entries, ...own]
     yield* kv.txn({
-      if: entries.map(({ key, modRevision }) => Guard.modRevision(key, "=", modRevision)),
-      then: entries.flatMap(({ key }) => [Op.delete(key), Op.delete(element + idIn(key))])
+      if: found.map(({ key, modRevision }) => Guard.modRevision(key, "=", modRevision)),
+      then: found.map(({ key }) => Op.delete(key))
     })
   }
 })

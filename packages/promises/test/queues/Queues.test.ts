@@ -38,6 +38,21 @@ describe("a queue", { timeout: 120_000 }, () => {
     }
   )
 
+  it("keeps a new job whose id belonged to a failed one that has only half expired", async () => {
+    const { kv, queue, reach } = await setUp()
+    const worker = queue.work(() => Promise.reject(new Permanent("never")))
+    await queue.add("old", { id: "twice" })
+    await reach({ failed: 1 })
+    await worker.close()
+    // If many keys are due, two of them can expire at different revisions.
+    const { entries } = await kv.list({ keysOnly: true })
+    await kv.delete(entries.find(({ key }) => key.endsWith("/element/twice"))!.key)
+    await queue.add("new", { id: "twice", delay: "1h" })
+    kv.queue("q", z.string(), { keepFailed: 0 }).work(() => undefined)
+    await reach({ delayed: 1 })
+    assert.strictEqual((await queue.get("twice"))?.data, "new")
+  })
+
   it("runs jobs in their order and in the context of work's caller, and leaves only the charts' keys", async () => {
     const { kv, queue, reach } = await setUp()
     const context = new AsyncLocalStorage<string>()

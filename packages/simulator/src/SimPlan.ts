@@ -15,35 +15,35 @@ import { makePrng, type Prng } from "./world/Prng.ts"
 /** The names of all kinds of faults that a simulation can inject. */
 export const faultClasses = [
   "drop",
-  "dropType",
+  "dropType", // mostly one type of message
   "delay",
   "duplicate",
-  "replay",
+  "replay", // much later
   "reorder",
   "clog",
   "isolate",
   "partition",
   "oneWay",
   "partial",
-  "bridge",
-  "swizzle",
+  "bridge", // one node joins two halves
+  "swizzle", // one link after the other
   "flap",
   "slowLink",
   "pause",
-  "stall",
+  "stall", // a blocked event loop
   "crash",
-  "crashPoint",
+  "crashPoint", // at a chosen step
   "crashAll",
   "rolling",
-  "coup",
+  "coup", // the leader dies as links heal
   "close",
   "slowDisk",
   "hangDisk",
   "failDisk",
-  "fullDisk",
+  "fullDisk", // down to the reserve
   "noSpace",
   "wipe",
-  "rot",
+  "rot", // a flipped bit in the log
   "clockRate",
   "clockJump",
   "transfer",
@@ -51,29 +51,29 @@ export const faultClasses = [
   "address",
   "forge",
   "burst",
-  "tight",
-  "fuzz",
+  "tight", // small limits
+  "fuzz", // the order of fibers
   "remove",
   "standing",
-  "freeze",
-  "sick",
-  "lag",
-  "rollback",
+  "freeze", // paused and cut off
+  "sick", // the disk fails, then the links
+  "lag", // until it needs a snapshot
+  "rollback", // an older copy of the disk
   "upgrade",
-  "ring",
-  "strobe",
-  "clockFar",
-  "narrow",
-  "crashRare",
-  "rotRow",
-  "rotStart",
-  "rotSnapshot",
+  "ring", // each node reaches a different majority
+  "strobe", // a clock jumps back and forth
+  "clockFar", // rates that are further apart
+  "narrow", // small buffers
+  "crashRare", // at a rare step
+  "rotRow", // a flipped bit in the state
+  "rotStart", // a flipped bit in the hard state or identity
+  "rotSnapshot", // a flipped bit in a snapshot
   "replace",
-  "slowNode",
+  "slowNode", // slow applying
   "bandwidth",
-  "kill",
-  "reset",
-  "throttleDisk",
+  "kill", // a crash that closes the links
+  "reset", // a closed link, which both ends notice
+  "throttleDisk", // a limit of operations a second
   "starve"
 ] as const
 /** A kind of fault that a simulation can inject. */

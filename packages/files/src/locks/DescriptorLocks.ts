@@ -3,6 +3,12 @@
  * open file description locks on Linux, and `flock` on macOS and BSD. Both conflict with POSIX record locks.
  *
  * Node has no call for them, so they are taken through the C library, with the optional package `koffi`.
+ *
+ * A POSIX lock would end when an embedding service reads the file. A socket in the directory would make `fs.cp` fail, a
+ * marker in the file would prevent a downgrade after a crash, and a heartbeat would expire while its holder is paused.
+ * `fs-native-extensions` has no binary for musl, and crashes Deno. Locking the same file as older versions lets the two
+ * exclude each other. LMDB's table of readers gets such locks too, so that a tool that opens `state.mdb` cannot reset
+ * it.
  */
 import type Koffi from "koffi"
 import { constants } from "node:os"

@@ -2,6 +2,10 @@
  * Counts the attempts of a process for the charts, and adds the counts to the txns that store the ends of attempts.
  *
  * Invariant: it makes no call and has no timer, and its entries have no ttl. So it never causes a log entry.
+ *
+ * The counts are in the store, so that charts cover all processes and survive a deployment. Each minute has one small
+ * key. Once a minute, a txn also deletes the counts that are over an hour old, so those of the last active hour stay
+ * until another job ends. They count what handlers did, even if the store then refuses a completion.
  */
 import { Op, type ServiceError } from "@distkv/core/internal/contract"
 import { isTransient } from "@distkv/core/internal/jobs"

@@ -1,6 +1,9 @@
 /**
  * `DistKvLayer` as the package `distkv` exports it: core's, with what needs Node's modules or the table of settings.
  * Those parts are loaded when a Layer is built, so a program that only names the service loads none of them.
+ *
+ * Core also runs in browsers, and cannot reach a bucket. So its own Layer refuses `DISTKV_BACKUP` unless `BucketBackup`
+ * is provided.
  */
 import { DistKvLayer as CoreLayer, type SettingsInput } from "@distkv/core"
 import { StorageOptions } from "@distkv/core/internal"

@@ -3,6 +3,9 @@
  * that `open` accepts and the reference all derive from this list.
  *
  * The paths are released: processes of different versions compare them when they share a directory.
+ *
+ * Each way of starting keeps its released defaults, and warns of the settings that it does not use: one that is ignored
+ * in silence can lose data. An unknown variable is no error, because released programs start with such variables.
  */
 import {
   backupSettings,

@@ -9,6 +9,9 @@
  * such a leader, has an owner that begins with `level-note`.
  *
  * Only this file knows that form. Code that lists, counts or times leases takes them from `withoutNotes`.
+ *
+ * A key would show in users' lists and watches, and raise the revision. The price of a lease is that changing a note
+ * takes two log entries, and that up to four of a cluster's leases are taken.
  */
 import type { Command } from "../../domain/Command.ts"
 import { type LeaseId, maxLeases } from "../../domain/Lease.ts"

@@ -4,6 +4,10 @@
  *
  * Invariants: pieces of different snapshots are never combined. A snapshot that the log or the state already covers
  * changes nothing, so `applied` never falls. A leader installs no snapshot.
+ *
+ * The log is kept if it has the snapshot's last entry, and otherwise a new one starts after that entry. If the node
+ * crashes in between, its next start completes this. A snapshot that is damaged or cannot be written is discarded, and
+ * sent again.
  */
 import type { NodeId } from "../../domain/Identity.ts"
 import type { SnapshotProgress } from "../../domain/MemberReport.ts"

@@ -3,6 +3,9 @@
  * large part of the cost of a short answer. So for a success on a connection that stays open, the head is built here.
  * The headers that Node adds (`Date`, `Connection`, `Keep-Alive`) are copied once a second from a head that Node wrote.
  * If that head does not have the expected form, Node writes all heads.
+ *
+ * The text goes into `_header`, an undocumented field of `ServerResponse`. In a Node without it, answers are slower but
+ * correct. Node does not check these headers, so they must not contain text from callers.
  */
 import type { ServerResponse } from "node:http"
 

@@ -1,4 +1,5 @@
 /** Nothing of a program reaches the real world or outlasts its run, and no run is blamed for earlier ones. */
+import type { Socket as UdpSocket } from "node:dgram"
 import { existsSync, mkdirSync, writeFileSync } from "node:fs"
 import { createRequire } from "node:module"
 import type { Server } from "node:net"
@@ -11,6 +12,12 @@ import { call, catchFailure, play } from "./Exploring.ts"
 import { callExport, collect, makeProject } from "./Programs.ts"
 
 const { dataDir, root, write, writeModule } = makeProject("argon2", "bcrypt")
+
+/** A real store of the test's own takes as long to open as a program's would. */
+const openOwnStore = async (): Promise<void> => {
+  const { open } = await import("../../src/index.ts")
+  await (await open({ dataDir: join(root, "own") })).close()
+}
 
 it("gives code that continues after its run no real store, port, socket, file or exit", async () => {
   const path = join(root, "untouched")
@@ -27,11 +34,42 @@ it("gives code that continues after its run no real store, port, socket, file or
   const seen: Array<unknown> = []
   later.resolve(seen)
   await nextTurn()
-  // A real store of the test's own takes as long to open as the program's would.
-  const { open } = await import("../../src/index.ts")
-  await (await open({ dataDir: join(root, "own") })).close()
+  await openOwnStore()
   expect(seen).toMatchObject([{ listening: false }, { connecting: true }])
   expect([(seen[0] as Server).address(), existsSync(dataDir), existsSync(path)]).toEqual([null, false, false])
+})
+
+it("gives no real store or port to a listener that the timer of a package calls after the run", async () => {
+  const entry = write({
+    "app.mjs": `import { open } from "@distkv/promises"
+      import { createServer } from "node:http"
+      import clock from "clock"
+      export const act = (seen) => void (clock.onTick = () => {
+        if (seen.length !== 1) return
+        open(${JSON.stringify({ dataDir })})
+        seen.push(createServer().listen(0))
+        clearInterval(clock.timer)
+      })`,
+    "node_modules/clock/index.js": "exports.timer = setInterval(() => exports.onTick?.(), 1).unref()"
+  })
+  const seen: Array<unknown> = []
+  await collect(entry, (app) => app.module.act(seen))
+  seen.push("the run is over")
+  await vi.waitFor(() => expect(seen).toHaveLength(2), 60_000)
+  await openOwnStore()
+  expect([(seen[1] as Server).address(), existsSync(dataDir)]).toEqual([null, false])
+})
+
+it("gives a program no real UDP socket, during its run or afterwards", async () => {
+  const entry = writeModule(`import { createSocket } from "node:dgram"
+    const bind = () => createSocket("udp4").unref().bind(0, "127.0.0.1")
+    export const act = (later) => later === undefined ? bind() : void later.then((seen) => seen.push(bind()))`)
+  await expect(collect(entry, callExport, play(call()), { redis: true })).rejects.toThrow("real I/O (a UDP socket)")
+  const [later, seen] = [Promise.withResolvers<Array<UdpSocket>>(), [] as Array<UdpSocket>]
+  await collect(entry, (app) => app.module.act(later.promise))
+  later.resolve(seen)
+  await nextTurn()
+  expect(() => seen[0]!.address()).toThrow(/EBADF|Not running/)
 })
 
 it("still refuses the real fetch to a plain service afterwards", async () => {
@@ -150,4 +188,19 @@ it("doubts a failure if the first run now goes differently, but not if only its 
   }
   expect((await catchFailure(exploreWith((count) => count > 2))).reason).toBe("unrepeatable")
   expect((await catchFailure(exploreWith(() => false))).reason).toBe("always")
+})
+
+it("doubts a failure if a call of the first run is now refused, although that breaks no rule", async () => {
+  let count = 0
+  const { reason } = await catchFailure(explore(({ always }: Checks) => ({
+    service: () => {},
+    actions: {
+      act: (_, n) => {
+        const isAllowed = ++count <= 2
+        always(isAllowed || n < 3, "refused")
+        return isAllowed
+      }
+    }
+  }), { seed: 1, runs: 10, nodes: 1, settleMs: 0, reportDir: false }))
+  expect(reason).toBe("unrepeatable")
 })

@@ -114,6 +114,14 @@ it("restarts a process that does not catch the loss of its connection in a long 
   expect(message).toMatch(/n2 +\*\* exits, because nothing has caught SocketClosedUnexpectedlyError/)
 })
 
+it.each([
+  ["Connection is closed", 'redis.quit().then(() => void setTimeout(() => redis.incr("sum"), 100))'],
+  ["too slow", 'void Promise.reject(new (class TimeoutError extends Error {})("too slow"))']
+])("takes an uncaught error for a defect if no fault explains it: %s", async (text, code) => {
+  const { message, reason } = await catchFailure(exploreClient(`export const act = () => ${code}`, play(call())))
+  expect([reason, message]).toEqual(["defect", expect.stringContaining(text)])
+})
+
 it("waits out the TTL of a Redis key before it calls a service unrecovered", async () => {
   const guard = (expiry: string): string =>
     `export const act = async () => {

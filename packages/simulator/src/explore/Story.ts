@@ -69,13 +69,16 @@ export const selectLines = ({ happenings }: Journal, most: number): ReadonlyArra
   return kept.map((index, i) => ({ ...lines[index]!, skipped: index - (kept[i - 1] ?? -1) - 1 }))
 }
 
+/** The results that are a decision, and so cannot hold an id. */
+const decision = /^(status \d+|true|false|null|nothing|ok)$/
+
 /**
- * Who did what in which order, and whether it succeeded. It has no values and no output, since a correct service may
- * put ids into them that do not follow the seed.
+ * Who did what in which order, whether it succeeded, and what was decided. It has no other values and no output, since
+ * a correct service may put ids into them that do not follow the seed.
  */
 export const outlineStory = ({ happenings }: Journal): string =>
   happenings.filter(({ kind }) => kind !== "output" && kind !== "note").map(({ end, kind, node, text }) =>
-    [kind, node, /\w*/.exec(text), end?.isOk, /^status \d+$/.exec(end?.text ?? "")].join()
+    [kind, node, /\w*/.exec(text), end?.isOk, decision.exec(end?.text ?? "")?.[0]].join()
   ).join("\n")
 
 export const showTime = (ms: number): string => `${(ms / 1000).toFixed(3)} s`

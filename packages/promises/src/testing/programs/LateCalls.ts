@@ -6,10 +6,11 @@
  */
 import { intercept, nodeRealm, redefine, syncImports } from "@distkv/simulator/internal/explore"
 import { ChildProcess } from "node:child_process"
+import { Socket as UdpSocket } from "node:dgram"
 import { promises as files } from "node:fs"
 import { Server, Socket } from "node:net"
 import { simulatedStoreKey } from "../../starting/Simulated.ts"
-import { findProgram } from "./Current.ts"
+import { findProgram, loadingPackage } from "./Current.ts"
 import { listFileChanges } from "./RealIo.ts"
 
 /** An error would reach the test's process, since no run is there to take it. */
@@ -17,9 +18,12 @@ const waitForever = (): Promise<never> => new Promise(() => {})
 
 const isLate = (): boolean => findProgram()?.owner.isOver === true
 
-const guard = (holder: object, name: string, instead: (self: object) => unknown): void =>
+/** A timer that a package has started while a program loaded it is real, and may call that program's listeners. */
+const mayBeLate = (): boolean => isLate() || loadingPackage.getStore() !== undefined
+
+const guard = (holder: object, name: string, instead: (self: object) => unknown, applies = isLate): void =>
   void intercept(holder, name, {
-    apply: (real, self, args) => isLate() ? instead(self) : Reflect.apply(real, self, args),
+    apply: (real, self, args) => applies() ? instead(self) : Reflect.apply(real, self, args),
     // A run tells Node's own `fetch` from a test's fake by its source.
     get: (real, key) => key === "toString" ? () => String(real) : Reflect.get(real, key)
   })
@@ -33,9 +37,11 @@ export const guardLateCalls = (): void => {
   const { process: nodeProcess } = nodeRealm
   // Another copy of this package may have a guard too.
   const other = Object.getOwnPropertyDescriptor(nodeProcess, simulatedStoreKey)
-  redefine(nodeProcess, simulatedStoreKey, { get: () => isLate() ? waitForever : other?.get?.() })
-  guard(Server.prototype, "listen", (server) => server)
+  redefine(nodeProcess, simulatedStoreKey, { get: () => mayBeLate() ? waitForever : other?.get?.() })
+  guard(Server.prototype, "listen", (server) => server, mayBeLate)
   guard(Socket.prototype, "connect", (socket) => Object.assign(socket, { connecting: true }))
+  // Without its binding, `send` keeps the message in a queue.
+  guard(UdpSocket.prototype, "bind", (socket) => socket)
   guard(ChildProcess.prototype, "spawn", () => 0)
   for (const name of ["exit", "abort", "kill"]) guard(nodeProcess, name, () => {})
   for (const name of listFileChanges()) guard(files, name, waitForever)

@@ -77,8 +77,10 @@ const offerError = (program: Program, error: unknown, promise: unknown): boolean
   if (promise !== undefined && emitEvent(program, "unhandledRejection", error, promise).length > 0) return true
   const origin = promise === undefined ? "uncaughtException" : "unhandledRejection"
   if (emitEvent(program, "uncaughtException", error, origin).length > 0) return true
-  // As with an outage of the store, the process ends and starts again.
   if (program.connectToRedis === undefined || !isRedisOutage(error)) return false
+  // Without a fault, the program has closed its client itself, or the timeout is not that of Redis.
+  if (!program.owner.parts.journal.happenings.some(({ kind }) => kind === "fault")) return false
+  // As with an outage of the store, the process ends and starts again.
   program.owner.exit(`nothing has caught ${error.constructor.name}: ${error.message}`)
   return true
 }

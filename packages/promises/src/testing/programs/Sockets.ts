@@ -1,6 +1,7 @@
 /** A program's outgoing connections and lookups. Only those to Redis and of `localhost` lead anywhere. */
 import { demand, intercept, type ServiceProcess, type Undo } from "@distkv/simulator/internal/explore"
 import { Predicate } from "effect"
+import { Socket as UdpSocket } from "node:dgram"
 import { Socket } from "node:net"
 import { loadingPackage, type Program, replaceCall } from "./Current.ts"
 import { refuseIo } from "./RealIo.ts"
@@ -52,6 +53,8 @@ export const replaceSockets = (): ReadonlyArray<Undo> => {
   return [
     refuseWhileLoading(),
     replaceCall(Socket.prototype, "connect", (program, args, _, socket) => connect(program, args, socket)),
+    // Its `send` and `connect` begin with this call, and the lookups below would lead them to a real port.
+    replaceCall(UdpSocket.prototype, "bind", ({ owner }) => refuseIo(owner, "a UDP socket")),
     replaceCall(dns.promises, "lookup", (program, args) => Promise.resolve(lookUp(program, args))),
     replaceCall(dns, "lookup", (program, args) => {
       const found = lookUp(program, args)

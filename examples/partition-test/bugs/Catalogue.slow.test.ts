@@ -35,3 +35,10 @@ it("finds the crash between SETNX and EXPIRE, whose repair passes those steps", 
   expect(failure.reason).toBe("unrecovered")
   await repairs.get("program.redis.export")!({ ...options, steps: failure.steps })
 })
+
+it("passes the repaired charges when ioredis adds a job twice, after it has lost the reply", async () => {
+  const cut = { at: 0, node: "n2", fault: "isolate", ms: 40_000, when: "during EVAL" } as const
+  const options = { seed: 257_506_909, steps: [{ at: 0, node: "n2", call: "order" }, cut], reportDir: false } as const
+  await expect(bugs.get("program.redis.charges")!(options)).rejects.toThrow("order(1) → '2'")
+  await repairs.get("program.redis.charges")!(options)
+})

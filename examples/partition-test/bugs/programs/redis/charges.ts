@@ -6,7 +6,8 @@ const connection = { url: process.env["REDIS_URL"]! }
 
 export const charges = new Queue<number>("charges", { connection })
 
-new Worker<number>("charges", async ({ data, id }) => {
-  const key = process.env["BUG"] ? randomUUID() : id!
+new Worker<number>("charges", async ({ data }) => {
+  // The job's id would not do: ioredis sends an `add` again if it has lost the reply, which makes a second job.
+  const key = process.env["BUG"] ? randomUUID() : `order-${data}`
   await fetch(`${process.env["BANK"]}/charges/${data}`, { method: "POST", headers: { "idempotency-key": key } })
 }, { connection }).on("error", (error) => console.error(String(error)))

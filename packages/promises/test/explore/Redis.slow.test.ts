@@ -86,6 +86,14 @@ it.each<readonly [Moment, string, ReadonlyArray<string | null>]>([
   expect(await run(entry, call(1000, node), crash, call(1100, "n3"))).toEqual([expected])
 })
 
+it("a crash after a command comes before the program can act on its reply", async () => {
+  const entry = writeClient('export const act = (seen) => redis.incr("sum").then((sum) => seen.push(sum))')
+  const seen: Array<number> = []
+  const steps = play(call(), { at: 1000, fault: "crash", ms: 500, when: "after INCR" }, call(1100, "n3"))
+  await collect(entry, (app) => app.module.act(seen), steps, { redis: true })
+  expect(seen).toEqual([2])
+})
+
 it.each(["crash", "restart", "freeze", "isolate"] as const)(
   "another node's command counts once across the owner's %s",
   async (fault) => {

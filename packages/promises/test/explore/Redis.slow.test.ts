@@ -86,6 +86,14 @@ it.each<readonly [Moment, string, ReadonlyArray<string | null>]>([
   expect(await run(entry, call(1000, node), crash, call(1100, "n3"))).toEqual([expected])
 })
 
+it("a crash after a command comes before the program can act on its reply", async () => {
+  const entry = writeClient('export const act = (seen) => redis.incr("sum").then((sum) => seen.push(sum))')
+  const seen: Array<number> = []
+  const steps = play(call(), { at: 1000, fault: "crash", ms: 500, when: "after INCR" }, call(1100, "n3"))
+  await collect(entry, (app) => app.module.act(seen), steps, { redis: true })
+  expect(seen).toEqual([2])
+})
+
 it.each(["crash", "restart", "freeze", "isolate"] as const)(
   "another node's command counts once across the owner's %s",
   async (fault) => {
@@ -112,6 +120,14 @@ it("restarts a process that does not catch the loss of its connection in a long 
   const { message, reason } = await catchFailure(exploreClient(code, steps, () => false))
   expect(reason).toBe("verify")
   expect(message).toMatch(/n2 +\*\* exits, because nothing has caught SocketClosedUnexpectedlyError/)
+})
+
+it.each([
+  ["Connection is closed", 'redis.quit().then(() => void setTimeout(() => redis.incr("sum"), 100))'],
+  ["too slow", 'void Promise.reject(new (class TimeoutError extends Error {})("too slow"))']
+])("takes an uncaught error for a defect if no fault explains it: %s", async (text, code) => {
+  const { message, reason } = await catchFailure(exploreClient(`export const act = () => ${code}`, play(call())))
+  expect([reason, message]).toEqual(["defect", expect.stringContaining(text)])
 })
 
 it("waits out the TTL of a Redis key before it calls a service unrecovered", async () => {

@@ -39,7 +39,12 @@ spec:
       volumeMounts:
         - name: data
           mountPath: /var/lib/distkv
+        # distkv recover --at rebuilds the data in a temporary folder.
+        - name: tmp
+          mountPath: /tmp
   volumes:
     - name: data
       persistentVolumeClaim:
         claimName: data-REPLICA
+    - name: tmp
+      emptyDir: {}

@@ -14,7 +14,7 @@ interface HttpProbe {
 interface Container {
   readonly image: string
   readonly args?: ReadonlyArray<string>
-  readonly env: ReadonlyArray<
+  readonly env?: ReadonlyArray<
     { readonly name: string; readonly value?: string; readonly valueFrom?: { fieldRef: { fieldPath: string } } }
   >
   readonly envFrom?: ReadonlyArray<{ readonly secretRef: { readonly name: string } }>
@@ -54,7 +54,7 @@ export interface Pod {
 export type Secrets = Readonly<Record<string, Readonly<Record<string, string>>>>
 
 /** A variable may refer to those before it. */
-const resolveVariables = ({ metadata, spec: { containers: [{ env }] } }: Pod): Environment => {
+const resolveVariables = ({ metadata, spec: { containers: [{ env = [] }] } }: Pod): Environment => {
   const fields: Environment = {
     "metadata.name": metadata.name,
     "metadata.namespace": metadata.namespace,

@@ -54,7 +54,7 @@ const makeTlsSecret = (directory: string): Secrets[string] => {
 
 export interface Pods extends Pick<Deployment, "publish"> {
   readonly pods: ReadonlyArray<Pod>
-  /** Waits until the Service for clients leads to all pods. */
+  /** Waits until the Service for clients leads to all pods, and a drain may take exactly one. */
   readonly reportReady: () => Promise<void>
 }
 
@@ -116,6 +116,11 @@ export const createPods = async (
     reportReady: async () => {
       await report("True")
       await awaitEndpoints(kubectl, service, addresses)
+      await eventually("the budget allows one disruption", async () => {
+        const [budget] = await list<{ status: { disruptionsAllowed: number } }>(kubectl, "poddisruptionbudgets")
+        assert.equal(budget?.status.disruptionsAllowed, 1)
+        return true
+      })
     }
   }
 }
@@ -132,13 +137,6 @@ export const readKubernetes = async (site: Site, kubectl: Kubectl, variant: "bas
     isExposed: true,
     authority: variant === "tls" ? { source: join(tls, "tls.crt"), target: "/etc/ca.crt" } : undefined,
     publish,
-    checkReady: async () => {
-      await reportReady()
-      await eventually("the budget allows one disruption", async () => {
-        const [budget] = await list<{ status: { disruptionsAllowed: number } }>(kubectl, "poddisruptionbudgets")
-        assert.equal(budget?.status.disruptionsAllowed, 1)
-        return true
-      })
-    }
+    checkReady: reportReady
   }
 }

@@ -11,6 +11,7 @@ import { addStandalone, buildImage } from "./Image.ts"
 import { checkJob, createJob } from "./Job.ts"
 import { describePod } from "./Kubelet.ts"
 import { createPods } from "./Kubernetes.ts"
+import { checkMaintenance } from "./Maintenance.ts"
 import { deployFolder, patienceMs, step } from "./Run.ts"
 import { enter } from "./Sandbox.ts"
 import { withoutZones, withZones } from "./Scheduling.ts"
@@ -108,7 +109,9 @@ export const checkService = async (
     if (machines === withZones) await checkZones(cluster)
     await stopAll(cluster.instances)
   }
+  const afterMigrations = new Date()
   await countThroughRestarts(site, cluster, reportReady)
+  if (isRun && recipe === "bucket") await checkMaintenance(site, kubectl, backup, shop, afterMigrations)
   await checkLogs([...cluster.instances, ...jobs], [secret, variables.AWS_SECRET_ACCESS_KEY])
   await stop()
 }

@@ -4,6 +4,7 @@ kind: Kustomization
 resources:
   - ../services
   - deployment.yaml
+  - disruption-budget.yaml
 images:
   # Add newName with the name under which you have pushed the image.
   - name: shop

@@ -32,41 +32,49 @@ const configureScheduler = (directory: string, kubeconfig: string): string => {
   return file
 }
 
-export const startControlPlane = async ({ directory, network }: Site): Promise<ControlPlane> => {
-  const inHub = (...command: ReadonlyArray<string>): Command => ["ip", "netns", "exec", network.hub, ...command]
-  const launch = (name: string, ...args: ReadonlyArray<string>) =>
-    start(inHub(name, ...args), join(directory, `${name}.log`), { ipc: false })
-  const { cert: certificate, key } = makeIdentity(directory, "tls", { names: "IP:127.0.0.1" })
-  const [token, tokens, config] = [randomUUID(), join(directory, "tokens.csv"), join(directory, "kubeconfig")]
-  writeFileSync(tokens, `${token},admin,admin,system:masters\n`)
+/** Writes the API server's certificate and its one token into `directory`, and a `kubeconfig` that uses them. */
+export const writeCredentials = (directory: string): void => {
+  makeIdentity(directory, "tls", { names: "IP:127.0.0.1" })
+  const token = randomUUID()
+  writeFileSync(join(directory, "tokens.csv"), `${token},admin,admin,system:masters\n`)
   writeFileSync(
-    config,
+    join(directory, "kubeconfig"),
     JSON.stringify({
       "current-context": "check",
-      clusters: [{
-        name: "check",
-        cluster: { server: "https://127.0.0.1:6443", "certificate-authority": certificate }
-      }],
+      clusters: [{ name: "check", cluster: { server: "https://127.0.0.1:6443", "certificate-authority": "tls.crt" } }],
       users: [{ name: "check", user: { token } }],
       contexts: [{ name: "check", context: { cluster: "check", user: "check", namespace } }]
     })
   )
-  const common = [`--kubeconfig=${config}`, `--cache-dir=${join(directory, "cache")}`, "--warnings-as-errors"]
-  const kubectl: ControlPlane["kubectl"] = (...args) => readOutput(inHub("kubectl", ...common, ...args))
+}
 
-  const store = launch("etcd", `--data-dir=${join(directory, "etcd")}`)
-  const server = launch(
-    "kube-apiserver",
+/** The flags of an API server that finds the files of `writeCredentials` in `directory`. */
+export const listServerFlags = (directory: string): ReadonlyArray<string> => {
+  const [certificate, key, tokens] = ["tls.crt", "tls.key", "tokens.csv"].map((name) => join(directory, name))
+  return [
     ...["--bind-address=127.0.0.1", "--advertise-address=127.0.0.1", "--endpoint-reconciler-type=none"],
     ...["--etcd-servers=http://127.0.0.1:2379", "--service-cluster-ip-range=10.96.0.0/24"],
     ...[`--tls-cert-file=${certificate}`, `--tls-private-key-file=${key}`, `--token-auth-file=${tokens}`],
     ...[`--service-account-key-file=${certificate}`, `--service-account-signing-key-file=${key}`],
     ...["--service-account-issuer=check", "--watch-cache=false", `--cert-dir=${directory}`],
-    // No kubelet reports that a machine is ready.
+    // No controller would remove the taint of a new machine.
     "--disable-admission-plugins=TaintNodesByCondition",
     // This gives a pod the zone of its machine. It is the default from 1.35 on.
     "--feature-gates=PodTopologyLabelsAdmission=true"
-  )
+  ]
+}
+
+export const startControlPlane = async ({ directory, network }: Site): Promise<ControlPlane> => {
+  const inHub = (...command: ReadonlyArray<string>): Command => ["ip", "netns", "exec", network.hub, ...command]
+  const launch = (name: string, ...args: ReadonlyArray<string>) =>
+    start(inHub(name, ...args), join(directory, `${name}.log`), { ipc: false })
+  writeCredentials(directory)
+  const config = join(directory, "kubeconfig")
+  const common = [`--kubeconfig=${config}`, `--cache-dir=${join(directory, "cache")}`, "--warnings-as-errors"]
+  const kubectl: ControlPlane["kubectl"] = (...args) => readOutput(inHub("kubectl", ...common, ...args))
+
+  const store = launch("etcd", `--data-dir=${join(directory, "etcd")}`)
+  const server = launch("kube-apiserver", ...listServerFlags(directory))
   await until("the API server is ready", patienceMs, () => kubectl("get", "--raw", "/readyz"), 2000)
   const controllers = launch(
     "kube-controller-manager",

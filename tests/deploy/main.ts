@@ -1,4 +1,4 @@
-/** `npm run deploy:check`: runs the files in `deploy` as processes, and on a real systemd and Docker. */
+/** `npm run deploy:check`: runs the files in `deploy` as processes, and on a real systemd, Docker and kubelet. */
 import { atExit, describeError, endAll, hasTool, readOutput } from "@distkv/harness"
 import { mkdirSync, mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
@@ -38,11 +38,11 @@ They need these programs, with DIR/bin first in PATH:
 
 "real" stands for these, which run in an emulated guest. The first two use this machine's Docker instead, if it runs:
 
-  real-compose real-images real-systemd real-power-cut
+  real-compose real-images real-systemd real-power-cut real-kubernetes
 
-The guest needs Debian on x64, the git history, and these programs:
+The guest needs Debian on x64, the git history, micromamba for Kubernetes, and these programs:
 
-  apt-get install debootstrap e2fsprogs qemu-system-x86`
+  apt-get install bubblewrap debootstrap e2fsprogs openssl qemu-system-x86`
 
 interface Platform {
   readonly programs: ReadonlyArray<string>

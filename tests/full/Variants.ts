@@ -174,9 +174,13 @@ const simulations = Object.entries({
 
 const otherToolchains = [...toolchains.keys()].filter((name) => !(name in ownLayers))
 
-const realDeployments = Object.entries({ "systemd": 60, "compose": 60, "images": 40, "power-cut": 25 })
+const realDeployments = Object.entries({ "systemd": 60, "compose": 60, "images": 40, "power-cut": 25, "kubernetes": 60 })
   .map(([name, minutes]): Variant => ({
-    ...makeVariant(`deploy-real-${name}`, `deploy:check real-${name}`, "root", "debootstrap", "qemu-system-x86_64"),
+    ...makeVariant(
+      `deploy-real-${name}`,
+      `deploy:check real-${name}`,
+      ...["root", "debootstrap", "qemu-system-x86_64", ...name === "kubernetes" ? ["bwrap", "micromamba"] : []]
+    ),
     minutes,
     files: ["deploy", "tests/deploy", "docs/operations/runbooks.md", "docs/operations/standalone-servers.md"]
   }))

@@ -1,10 +1,11 @@
 /** Stand-ins for Docker's base images. The guest has no network, so they already hold what a build would download. */
-import { readOutput, system } from "@distkv/harness"
-import { chmodSync, cpSync, mkdirSync, readFileSync, realpathSync, rmSync } from "node:fs"
+import { system } from "@distkv/harness"
+import { chmodSync, cpSync, readFileSync, realpathSync, rmSync } from "node:fs"
 import { join } from "node:path"
 import { searchPath } from "../Image.ts"
 import { version } from "../Run.ts"
 import { copyTree, installWithNpm, writeFiles } from "./Files.ts"
+import { writeImageArchive } from "./ImageArchive.ts"
 import { makeImageSystem } from "./Systems.ts"
 
 /** The layer already has the result of the global installation, so that only looks for its archive. */
@@ -41,25 +42,13 @@ const addNpmCaches = async (layer: string, scratch: string, context: string): Pr
 /** Writes the archive for `docker load`. The folder `installed` is a `/usr/local` with Node and distkv. */
 export const makeBaseImages = async (archive: string, context: string, installed: string): Promise<void> => {
   const scratch = `${archive}.parts`
-  const [debian, node, contents] = [await makeImageSystem(), join(scratch, "node"), join(scratch, "contents")]
+  const [debian, node] = [await makeImageSystem(), join(scratch, "node")]
   await addNode(node, debian, installed)
   await addNpmCaches(node, scratch, context)
-  mkdirSync(contents)
-  const hashes: Array<string> = []
-  for (const [name, layer] of Object.entries({ debian, node })) {
-    const file = join(contents, `${name}.tar`)
-    await readOutput(["tar", "-C", layer, "--numeric-owner", "-cf", file, "."])
-    hashes.push(`sha256:${(await readOutput(["sha256sum", file])).slice(0, 64)}`)
-    const config = { Env: [`PATH=${searchPath}`] }
-    const image = { architecture: "amd64", os: "linux", config, rootfs: { type: "layers", diff_ids: hashes } }
-    writeFiles(contents, { [`${name}.json`]: JSON.stringify(image) })
-  }
-  const nodeTag = `node:${Number.parseInt(process.versions.node, 10)}-slim`
-  const manifest = [
-    { RepoTags: ["debian:12-slim"], Config: "debian.json", Layers: ["debian.tar"] },
-    { RepoTags: [nodeTag], Config: "node.json", Layers: ["debian.tar", "node.tar"] }
-  ]
-  writeFiles(contents, { "manifest.json": JSON.stringify(manifest) })
-  await readOutput(["tar", "-C", contents, "-cf", archive, "."])
+  const config = { Env: [`PATH=${searchPath}`] }
+  await writeImageArchive(archive, [
+    { tag: "debian:12-slim", layers: [debian], config },
+    { tag: `node:${Number.parseInt(process.versions.node, 10)}-slim`, layers: [debian, node], config }
+  ])
   rmSync(scratch, { recursive: true })
 }

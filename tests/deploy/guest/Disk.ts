@@ -12,7 +12,7 @@ export const oldRelease = "0.7.0"
 
 const unusedUnits = ["timers.target", "getty.target", "apparmor.service", "ldconfig.service", "e2scrub_reap.service"]
 
-const readScript = (name: string): string => readFileSync(join(import.meta.dirname, name), "utf8")
+export const readScript = (name: string): string => readFileSync(join(import.meta.dirname, name), "utf8")
 
 const configure = (root: string): void => {
   writeFiles(root, {
@@ -27,22 +27,31 @@ const configure = (root: string): void => {
   const units = join(root, "etc/systemd/system")
   symlinkSync("../serial-shell.service", join(units, "multi-user.target.wants/serial-shell.service"))
   for (const unit of unusedUnits) symlinkSync("/dev/null", join(units, unit))
-  // Docker starts it when it needs it.
-  rmSync(join(units, "multi-user.target.wants/containerd.service"))
+  // Docker and Kubernetes start these when they need them.
+  for (const name of ["containerd", "etcd"]) rmSync(join(units, `multi-user.target.wants/${name}.service`))
+}
+
+/** Adds what some checks need to the guest's files in `root`. */
+export type AddFiles = (root: string, context: string) => Promise<void>
+
+/** Adds the old release, and the base images. */
+export const addForDockerAndSystemd: AddFiles = async (root, context) => {
+  await copyTree(await installRelease(oldRelease), join(root, "opt/old"))
+  cpSync(process.execPath, join(root, "opt/old/local/bin/node"))
+  await makeBaseImages(join(root, "root/base-images.tar"), context, join(root, "opt/new/local"))
 }
 
 /** Writes the files `disk`, `vmlinuz` and `initrd.img` into `directory`. */
-export const makeDisk = async (directory: string, context: string): Promise<void> => {
+export const makeDisk = async (directory: string, context: string, addFiles: AddFiles): Promise<void> => {
   const root = join(directory, "root")
   const installed = join(root, "opt/new/local")
   await copyTree(await makeGuestSystem(), root)
   configure(root)
   await copyTree(context, join(root, "root/deploy"))
-  await copyTree(await installRelease(oldRelease), join(root, "opt/old"))
   await installProgram(installed, join(context, "packed", `distkv-${version}.tgz`))
-  for (const age of ["old", "new"]) cpSync(process.execPath, join(root, "opt", age, "local/bin/node"))
+  cpSync(process.execPath, join(installed, "bin/node"))
   for (const name of ["node", "distkv"]) symlinkSync(`/opt/new/local/bin/${name}`, join(root, "usr/local/bin", name))
-  await makeBaseImages(join(root, "root/base-images.tar"), context, installed)
+  await addFiles(root, context)
   for (const name of ["vmlinuz", "initrd.img"]) cpSync(realpathSync(join(root, name)), join(directory, name))
   await readOutput(["mke2fs", "-q", "-F", "-t", "ext4", "-d", root, join(directory, "disk"), "16G"])
   rmSync(root, { recursive: true })

@@ -26,11 +26,12 @@ const bootstrap = (release: string, packages: ReadonlyArray<string>): Promise<st
     writeFiles(root, { "etc/apt/sources.list": "", "etc/resolv.conf": "nameserver 127.0.0.1" })
   })
 
-/** Returns the root of Debian 13, with a kernel, systemd and Docker. */
+/** Returns the root of Debian 13, with a kernel, systemd, Docker, and what Kubernetes needs beside its own programs. */
 export const makeGuestSystem = (): Promise<string> =>
   bootstrap("trixie", [
     ...["linux-image-cloud-amd64", "systemd-sysv", "systemd-container", "dbus", "procps", "iproute2", "curl"],
-    ...["openssh-server", "apparmor", "docker.io", "docker-cli", "docker-buildx", "docker-compose"]
+    ...["openssh-server", "apparmor", "docker.io", "docker-cli", "docker-buildx", "docker-compose"],
+    ...["etcd-server", "containernetworking-plugins", "catatonit"]
   ])
 
 /** Returns the root of Debian 12, with the packages that the builds of images would download. */

@@ -1,10 +1,12 @@
-/** The checks on a real systemd and Docker, and the machines that they get. */
+/** The checks on a real systemd, Docker and kubelet, and the machines that they get. */
 import { programIn, system } from "@distkv/harness"
-import { cpSync, mkdirSync } from "node:fs"
+import assert from "node:assert/strict"
+import { cpSync, existsSync, mkdirSync } from "node:fs"
 import { join } from "node:path"
-import { makeDisk } from "../guest/Disk.ts"
+import { addForDockerAndSystemd, type AddFiles, makeDisk } from "../guest/Disk.ts"
 import { writeFiles } from "../guest/Files.ts"
 import { Guest } from "../guest/Guest.ts"
+import { addKubernetes } from "../guest/Kubernetes.ts"
 import { addStandalone } from "../Image.ts"
 import { type Check, once, repository, step } from "../Run.ts"
 import { checkComposeServers } from "./ComposeServers.ts"
@@ -12,6 +14,7 @@ import { checkImages } from "./Images.ts"
 import { hasLocalDocker, useLocalDocker } from "./LocalDocker.ts"
 import type { Machine } from "./Machine.ts"
 import { checkPowerCut } from "./PowerCut.ts"
+import { checkStatefulSet } from "./StatefulSet.ts"
 import { checkUnit } from "./Unit.ts"
 
 const completeContext = async (context: string): Promise<string> => {
@@ -31,17 +34,22 @@ export const listRealChecks = (
   lastingGuest: string | undefined
 ): ReadonlyArray<readonly [string, Check]> => {
   const getFiles = once(async () => completeContext(await getContext()))
-  const getGuest = once(async () => {
-    const directory = lastingGuest ?? join(getDirectory(), "guest")
+  const openGuest = async (kind: string, addFiles: AddFiles, getDeploy: () => Promise<string>): Promise<Guest> => {
+    const directory = lastingGuest ?? join(getDirectory(), `guest-${kind}`)
     const guest = new Guest(directory, { staysOn: lastingGuest !== undefined })
-    if (guest.isOn()) return guest
+    if (guest.isOn()) {
+      assert(existsSync(join(directory, kind)), `the guest in ${directory} lacks ${kind}: give --guest a new directory`)
+      return guest
+    }
     // This fails for an existing directory, whose files could be the user's.
     mkdirSync(directory, { mode: 0o700 })
-    const context = await getFiles()
-    await step("the guest's disk is made", () => makeDisk(directory, context))
+    writeFiles(directory, { [kind]: "" })
+    const context = await getDeploy()
+    await step("the guest's disk is made", () => makeDisk(directory, context, addFiles))
     await step("the guest boots", () => guest.boot())
     return guest
-  })
+  }
+  const getGuest = once(() => openGuest("docker", addForDockerAndSystemd, getFiles))
   const getGuestWithImages = once(async () => {
     const guest = await getGuest()
     const load = "docker image inspect debian:12-slim > /dev/null || docker load --input ~/base-images.tar"
@@ -58,6 +66,11 @@ export const listRealChecks = (
     ["real-systemd", { programs: forGuest, run: async () => checkUnit(await getGuest()) }],
     ["real-compose", { programs: forDocker, run: async () => checkComposeServers(await getDocker()) }],
     ["real-images", { programs: forDocker, run: async () => checkImages(await getDocker()) }],
-    ["real-power-cut", { programs: forGuest, run: async () => checkPowerCut(await getGuestWithImages()) }]
+    ["real-power-cut", { programs: forGuest, run: async () => checkPowerCut(await getGuestWithImages()) }],
+    ["real-kubernetes", {
+      programs: [...forGuest, "bwrap", "micromamba", "openssl"],
+      // It has a guest of its own, because Docker drops the packets between pods.
+      run: async () => checkStatefulSet(await openGuest("kubernetes", addKubernetes, getContext))
+    }]
   ]
 }

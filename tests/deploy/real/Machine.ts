@@ -1,4 +1,4 @@
-/** A machine with a real Docker or systemd: the guest, or this one. */
+/** A machine with a real Docker, systemd or kubelet: the guest, or this one. */
 export interface Machine {
   /** Begins the name of each image, container, network and volume, and so keeps them apart from the user's. */
   readonly prefix: string

@@ -3,7 +3,7 @@ import assert from "node:assert/strict"
 import type { Guest } from "../guest/Guest.ts"
 import { repeatableStep } from "../Run.ts"
 import { withComposeServers } from "./ComposeServers.ts"
-import { awaitReady, expectSameCluster, get, names, type Servers } from "./Servers.ts"
+import { awaitReady, expectKeys, expectSameCluster, type Servers } from "./Servers.ts"
 
 const cutUnderWrites = async (guest: Guest, servers: Servers): Promise<void> => {
   const prefix = `cut${Date.now()}`
@@ -15,10 +15,7 @@ const cutUnderWrites = async (guest: Guest, servers: Servers): Promise<void> => 
   await awaitReady(servers)
   const unsynced = Number(await guest.run(`wc -l < ${prefix}`))
   assert(unsynced < acknowledged.length, "the cut shows nothing, since even a file without a sync has lost nothing")
-  for (const name of names) {
-    const found = await servers.run(get(servers, name, `/v1/kv?prefix=${prefix}&keysOnly=true&limit=9999`))
-    assert.deepEqual(acknowledged.filter((key) => !found.includes(`"${key}"`)), [], `${name} has lost writes`)
-  }
+  await expectKeys(servers, prefix, acknowledged)
   console.log(`        each server has all ${acknowledged.length} keys, and a file without a sync has ${unsynced}`)
 }
 

@@ -29,7 +29,7 @@ export const checkReplace = async (servers: Servers, runbook: string): Promise<v
   assert.deepEqual(after.nodes.map((id) => before.nodes.includes(id)), [true, true, false])
 }
 
-const checkRestore = async (servers: Servers, runbook: string): Promise<void> => {
+export const checkRestore = async (servers: Servers, runbook: string): Promise<void> => {
   const [before, key] = [await awaitVoters(servers), await writeKey(servers)]
   await servers.run(`rm -f monday.backup
     ${servers.reach("kv1", "distkv backup monday.backup --token-file secrets/operator-token --endpoint", "")}
@@ -42,7 +42,7 @@ const checkRestore = async (servers: Servers, runbook: string): Promise<void> =>
   await writeKey(servers)
 }
 
-const checkRecover = async (servers: Servers, runbook: string): Promise<void> => {
+export const checkRecover = async (servers: Servers, runbook: string): Promise<void> => {
   const [before, key] = [await awaitVoters(servers), await writeKey(servers)]
   await servers.run(`${servers.kill("kv1")}\n${servers.kill("kv3")}`)
   await assert.rejects(servers.run(put(servers, "kv2", "without-quorum")), /error: 50[34]/)

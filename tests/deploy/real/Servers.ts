@@ -22,7 +22,7 @@ interface Status {
   readonly members: ReadonlyArray<{ readonly id: string; readonly standing: string }>
 }
 
-const curl = `curl -sS --fail-with-body -m 30 -H "Authorization: Bearer $(< secrets/operator-token)"`
+export const curl = `curl -sS --fail-with-body -m 30 -H "Authorization: Bearer $(< secrets/operator-token)"`
 
 export const get = (servers: Servers, name: Name, path: string): string => servers.reach(name, curl, quote(path))
 
@@ -63,6 +63,14 @@ export const awaitVoters = async (servers: Servers): Promise<{ cluster: string; 
 
 export const expectKey = async (servers: Servers, key: string): Promise<void> => {
   for (const name of names) assert.equal(await servers.run(get(servers, name, `/v1/kv/${key}`)), key)
+}
+
+/** Requires that each server has all these keys, which begin with `prefix`. */
+export const expectKeys = async (servers: Servers, prefix: string, keys: ReadonlyArray<string>): Promise<void> => {
+  for (const name of names) {
+    const found = await servers.run(get(servers, name, `/v1/kv?prefix=${prefix}&keysOnly=true&limit=9999`))
+    assert.deepEqual(keys.filter((key) => !found.includes(`"${key}"`)), [], `${name} has lost writes`)
+  }
 }
 
 /** Writes a new key, and returns it once all servers have it. */

@@ -43,7 +43,8 @@ const createNamespace = async (kubectl: Kubectl): Promise<void> => {
   await assert.rejects(kubectl("run", "unrestricted", "--image=distkv", "--dry-run=server"), /violates PodSecurity/)
 }
 
-const makeTlsSecret = (directory: string): Secrets[string] => {
+/** Returns the files of the Secret `distkv-tls`, for exactly the names that the manual demands. */
+export const makeTlsSecret = (directory: string): Secrets[string] => {
   mkdirSync(directory)
   const files = makeIdentity(directory, "tls", {
     names: `DNS:*.distkv-peers.${namespace}.svc,DNS:distkv.${namespace}.svc`

@@ -174,7 +174,13 @@ const simulations = Object.entries({
 
 const otherToolchains = [...toolchains.keys()].filter((name) => !(name in ownLayers))
 
-const realDeployments = Object.entries({ "systemd": 60, "compose": 60, "images": 40, "power-cut": 25, "kubernetes": 60 })
+const realDeployments = Object.entries({
+  "systemd": 60,
+  "compose": 60,
+  "images": 40,
+  "power-cut": 25,
+  "kubernetes": 60
+})
   .map(([name, minutes]): Variant => ({
     ...makeVariant(
       `deploy-real-${name}`,

@@ -4,6 +4,7 @@ import { cpSync, mkdirSync, rmSync, symlinkSync } from "node:fs"
 import { join } from "node:path"
 import { listServerFlags, namespace, writeCredentials } from "../ControlPlane.ts"
 import { buildImage } from "../Image.ts"
+import { makeTlsSecret } from "../Kubernetes.ts"
 import { type AddFiles, readScript } from "./Disk.ts"
 import { writeFiles } from "./Files.ts"
 import { writeImageArchive } from "./ImageArchive.ts"
@@ -68,8 +69,7 @@ const kubelet = {
   authorization: { mode: "AlwaysAllow" },
   // An image that was collected could not be pulled again.
   imageGCHighThresholdPercent: 100,
-  // These two save work in the background.
-  localStorageCapacityIsolation: false,
+  // This saves work in the background.
   nodeLeaseDurationSeconds: 600
 }
 
@@ -137,6 +137,7 @@ export const addKubernetes: AddFiles = async (root, context) => {
   }
   writeFiles(root, {
     "usr/sbin/start-kubernetes": readScript("start-kubernetes.sh"),
+    "etc/resolv.conf": "nameserver 127.0.0.1\nsearch cluster.local\noptions ndots:5",
     "etc/containerd/config.toml": containerd,
     "etc/cni/net.d/pods.conflist": JSON.stringify(podNetwork),
     [`${folder}/server-flags`]: listServerFlags(folder).join("\n"),
@@ -145,7 +146,10 @@ export const addKubernetes: AddFiles = async (root, context) => {
     [`${folder}/objects.json`]: JSON.stringify({ apiVersion: "v1", kind: "List", items: objects })
   })
   writeCredentials(join(root, folder))
+  writeFiles(join(root, "root/deploy/tls-secret"), makeTlsSecret(join(root, "root/tls")))
   for (const name of volumeNames) mkdirSync(join(root, volumesFolder, name), { recursive: true })
-  for (const unit of ["docker.service", "docker.socket"]) symlinkSync("/dev/null", join(root, "etc/systemd/system", unit))
+  for (const unit of ["docker.service", "docker.socket"]) {
+    symlinkSync("/dev/null", join(root, "etc/systemd/system", unit))
+  }
   await addImages(root, context)
 }

@@ -1,6 +1,7 @@
 /** The three servers of `deploy/kubernetes` on a real kubelet. */
 import assert from "node:assert/strict"
 import { randomUUID } from "node:crypto"
+import { basename } from "node:path"
 import { namespace } from "../ControlPlane.ts"
 import { volumesFolder } from "../guest/Kubernetes.ts"
 import { repeatableStep } from "../Run.ts"
@@ -11,15 +12,17 @@ import {
   awaitReady,
   awaitVoters,
   curl,
+  expectKey,
   expectKeys,
   expectSameCluster,
   findLeader,
   type Name,
   names,
-  type Servers
+  type Servers,
+  writeKey
 } from "./Servers.ts"
 
-const domain = `${namespace}.svc.cluster.local`
+const domain = `${namespace}.svc`
 
 const printLogs = `kubectl get pods,pvc --output wide; kubectl events | tail -n 30
   tail -n 30 /var/log/pods/*/*/*.log; journalctl --lines 30 --no-pager`
@@ -38,10 +41,11 @@ const crash = (name: Name, damage: string): string =>
   signal() { ctr --namespace k8s.io tasks kill --signal $1 \${container#containerd://}; }
   signal STOP; ${damage}; signal KILL`
 
-const describeServers = (machine: Machine): Servers => ({
+const describeServers = (machine: Machine, scheme: "http" | "https"): Servers => ({
   prefix: machine.prefix,
-  run: (script) => machine.run(`export KUBECONFIG=/etc/kubernetes/kubeconfig\n${script}`),
-  reach: (name, program, path) => `${program} http://${podOf(name)}.distkv-peers.${domain}:11000${path}`,
+  run: (script) =>
+    machine.run(`export KUBECONFIG=/etc/kubernetes/kubeconfig CURL_CA_BUNDLE=tls-secret/ca.crt\n${script}`),
+  reach: (name, program, path) => `${program} ${scheme}://${podOf(name)}.distkv-peers.${domain}:11000${path}`,
   // It stays dead, because it can no longer open its volume.
   kill: (name) => crash(name, "chmod 0 $volume"),
   printStart: (name) => printField(`pod/${podOf(name)}`, ".status.containerStatuses[0].state.running.startedAt")
@@ -50,14 +54,15 @@ const describeServers = (machine: Machine): Servers => ({
 /** Runs `change` while a client writes through the Service. Each server must then have every acknowledged write. */
 const underWrites = async (servers: Servers, change: () => Promise<void>): Promise<void> => {
   const prefix = randomUUID().slice(0, 8)
-  const [running, acknowledged, failed] = ["running", "acknowledged", "failed"].map((name) => `/run/${prefix}.${name}`)
-  const awaitMore = `count=$(wc -l < ${acknowledged}); ${repeatUntil(`(( $(wc -l < ${acknowledged}) > count + 10 ))`)}`
-  await servers.run(`touch ${running} ${acknowledged} ${failed}
+  const [running, results] = [`/run/${prefix}.running`, `/run/${prefix}.results`]
+  const count = `$(grep -c ^2 ${results} || true)`
+  const awaitMore = `before=${count}; ${repeatUntil(`(( ${count} > before + 10 ))`)}`
+  // Each write has a new connection, so that the Service chooses its server.
+  await servers.run(`touch ${running} ${results}
     for ((i = 0; ; i++)); do
       [ -e ${running} ] || break
-      if answer=$(${curl} -X PUT -d $i http://distkv.${domain}:11000/v1/kv/${prefix}-$i 2>&1)
-      then echo ${prefix}-$i >> ${acknowledged}; else echo $(date +%T) $answer >> ${failed}; fi
-      sleep 0.2
+      ${curl} -X PUT -d $i -H 'Connection: close' --rate 10/s -o /dev/null -w '%{http_code} %{url}\\n' \
+        "http://distkv.${domain}:11000/v1/kv/${prefix}-$i-[1-20]" >> ${results} || sleep 0.1
     done &> /dev/null &`)
   try {
     await servers.run(awaitMore)
@@ -66,10 +71,10 @@ const underWrites = async (servers: Servers, change: () => Promise<void>): Promi
   } finally {
     await servers.run(`rm ${running}`)
   }
-  const keys = (await servers.run(`cat ${acknowledged}`)).split("\n")
+  const lines = (await servers.run(`cat ${results}`)).split("\n")
+  const keys = lines.filter((line) => line.startsWith("2")).map((line) => basename(line))
   await expectKeys(servers, prefix, keys)
-  const failures = await servers.run(`wc -l < ${failed}`)
-  console.log(`        each server has all ${keys.length} acknowledged keys, and ${failures} writes have failed`)
+  console.log(`        ${keys.length} of ${lines.length} writes were acknowledged, and each server has them all`)
 }
 
 const deleteLeader = async (servers: Servers): Promise<void> => {
@@ -90,12 +95,23 @@ const wipeLeader = async (servers: Servers): Promise<void> => {
   assert.deepEqual(after.nodes.map((id) => before.nodes.includes(id)), names.map((name) => name !== leader))
 }
 
+const switchToTls = async (plain: Servers, secure: Servers): Promise<void> => {
+  const [before, key] = [await awaitVoters(plain), await writeKey(plain)]
+  await plain.run(`kubectl create secret generic distkv-tls --from-file tls-secret
+    kubectl apply --kustomize kubernetes/tls
+    kubectl rollout status statefulset/distkv
+    kubectl exec distkv-0 -- distkv status --data-dir /var/lib/distkv`)
+  await expectKey(secure, key)
+  assert.deepEqual(await awaitVoters(secure), before)
+  assert.equal(await secure.run(`${curl} https://distkv.${domain}:11000/v1/kv/${key}`), key)
+}
+
 export const checkStatefulSet = async (machine: Machine): Promise<void> => {
   const { start } = readCommands("standalone-servers.md", "Kubernetes", ["start"])
   const { functions, recover, replace, restart, restore } = readCommands("runbooks.md", "Kubernetes", [
     ...["restart", "replace", "functions", "restore", "recover"] as const
   ])
-  const servers = describeServers(machine)
+  const servers = describeServers(machine, "http")
   const stepUnderWrites = (description: string, change: () => Promise<void>): Promise<void> =>
     repeatableStep(`under writes, ${description}`, () => underWrites(servers, change))
   await withLogs(servers, printLogs, async () => {
@@ -111,5 +127,9 @@ export const checkStatefulSet = async (machine: Machine): Promise<void> => {
     await stepUnderWrites("the runbook replaces a node and its volume", () => checkReplace(servers, replace))
     await repeatableStep("the runbook restores a backup", () => checkRestore(servers, functions + restore))
     await repeatableStep("the runbook recovers from a lost quorum", () => checkRecover(servers, functions + recover))
+    await repeatableStep(
+      "kubernetes/tls replaces the pods with ones that serve HTTPS",
+      () => switchToTls(servers, describeServers(machine, "https"))
+    )
   })
 }

@@ -174,22 +174,20 @@ const simulations = Object.entries({
 
 const otherToolchains = [...toolchains.keys()].filter((name) => !(name in ownLayers))
 
-const realDeployments = Object.entries({
-  "systemd": 60,
-  "compose": 60,
-  "images": 40,
-  "power-cut": 25,
-  "kubernetes": 60
+const makeRealDeployment = (name: string, minutes: number, ...needs: ReadonlyArray<string>): Variant => ({
+  ...makeVariant(`deploy-real-${name}`, `deploy:check real-${name}`),
+  needs: ["root", "debootstrap", "qemu-system-x86_64", ...needs],
+  minutes,
+  files: ["deploy", "tests/deploy", "docs/operations/runbooks.md", "docs/operations/standalone-servers.md"]
 })
-  .map(([name, minutes]): Variant => ({
-    ...makeVariant(
-      `deploy-real-${name}`,
-      `deploy:check real-${name}`,
-      ...["root", "debootstrap", "qemu-system-x86_64", ...name === "kubernetes" ? ["bwrap", "micromamba"] : []]
-    ),
-    minutes,
-    files: ["deploy", "tests/deploy", "docs/operations/runbooks.md", "docs/operations/standalone-servers.md"]
-  }))
+
+const realDeployments = [
+  makeRealDeployment("systemd", 60),
+  makeRealDeployment("compose", 60),
+  makeRealDeployment("images", 40),
+  makeRealDeployment("power-cut", 25),
+  makeRealDeployment("kubernetes", 60, "bwrap", "micromamba")
+]
 
 const allSeedsOfExplore = makeSlices(16, (i) => ({
   ...makeVariant("explore", `explore --shard ${i + 1}/16`),

@@ -21,7 +21,7 @@ export const createJob = (
     const findPod = async (): Promise<Pod | undefined> => (await list<Pod>(kubectl, "pods", "--selector=job-name"))[0]
     const pod = await until("the Job has a pod", patienceMs, findPod, 1000)
     for (const { spec } of await list<{ spec: { selector: object } }>(kubectl, "services")) {
-      assert(Object.entries(spec.selector).some(([label, value]) => pod.metadata.labels[label] !== value))
+      assert(Object.entries(spec.selector).some(([label, value]) => pod.metadata.labels?.[label] !== value))
     }
     return describePod(site, pod, secrets)
   })

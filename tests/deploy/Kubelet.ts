@@ -28,7 +28,7 @@ interface Container {
 }
 
 export interface Pod {
-  readonly metadata: { readonly name: string; readonly namespace: string; readonly labels: Environment }
+  readonly metadata: { readonly name: string; readonly namespace: string; readonly labels?: Environment }
   readonly spec: {
     readonly nodeName?: string
     readonly hostname?: string
@@ -58,7 +58,7 @@ const resolveVariables = ({ metadata, spec: { containers: [{ env = [] }] } }: Po
   const fields: Environment = {
     "metadata.name": metadata.name,
     "metadata.namespace": metadata.namespace,
-    "metadata.labels['topology.kubernetes.io/zone']": metadata.labels["topology.kubernetes.io/zone"] ?? ""
+    "metadata.labels['topology.kubernetes.io/zone']": metadata.labels?.["topology.kubernetes.io/zone"] ?? ""
   }
   const resolved: Record<string, string> = {}
   for (const { name, value = "", valueFrom } of env) {

@@ -39,7 +39,7 @@ spec:
       volumeMounts:
         - name: data
           mountPath: /var/lib/distkv
-        # distkv recover --at rebuilds the data in a temporary folder.
+        # distkv recover --at needs room for twice the data in a temporary folder.
         - name: tmp
           mountPath: /tmp
   volumes:

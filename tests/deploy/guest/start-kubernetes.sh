@@ -1,7 +1,8 @@
 #!/bin/bash
 # Starts Kubernetes in the guest, with the files of Kubernetes.ts. A kubelet changes the kernel's settings and cgroups,
-# so never run this on another machine.
+# so this refuses to run on another machine.
 set -euo pipefail
+[ "$HOSTNAME" = guest ] || { echo "this script runs only in the emulated guest" >&2; exit 1; }
 cd /etc/kubernetes
 export KUBECONFIG=$PWD/kubeconfig
 

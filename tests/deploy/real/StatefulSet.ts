@@ -74,6 +74,7 @@ const underWrites = async (servers: Servers, change: () => Promise<void>): Promi
   const lines = (await servers.run(`cat ${results}`)).split("\n")
   const keys = lines.filter((line) => line.startsWith("2")).map((line) => basename(line))
   await expectKeys(servers, prefix, keys)
+  assert.ok(2 * keys.length > lines.length, `only ${keys.length} of ${lines.length} writes were acknowledged`)
   console.log(`        ${keys.length} of ${lines.length} writes were acknowledged, and each server has them all`)
 }
 

@@ -7,7 +7,9 @@ import {
   type CallOptions,
   type Checked,
   checkKeepAlives,
+  checkKeys,
   checkLeaseList,
+  checkSetMany,
   type Command,
   type EntriesOptions,
   findFootprint,
@@ -105,9 +107,9 @@ export const callRows = {
     command: ([txn], _, most) => txnCommand(txn, most),
     toError: orLeaseNotFound(orCompacted(asWriteError))
   },
-  getMany: { ...read, code: 4, check: ([keys], options) => checkRead(Requests.keysOf(keys), options) },
+  getMany: { ...read, code: 4, check: ([keys], options) => checkRead(checkKeys(keys), options) },
   list: { ...read, code: 5, deadline: allow("list"), check: (_, options) => checkRead(pageOf(options), options) },
-  setMany: { ...write, code: 6, command: ([entries], _, most) => Requests.setManyCommand(entries, most) },
+  setMany: { ...write, code: 6, command: ([entries], _, most) => checkSetMany(entries, most) },
   deleteRange: {
     ...write,
     code: 7,

@@ -2,6 +2,7 @@
 import type { CallOptions, WriteOptions } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
 import { findUnknownName } from "../domain/calls/Capture.ts"
+import { maxWideTxnOperations } from "../domain/Command.ts"
 import { isKey, type Key, keyRule } from "../domain/Entry.ts"
 import { type LeaseId, maxTtlMs } from "../domain/Lease.ts"
 import { defaultTimeoutMs, type DurationInput, millisOf } from "../domain/Milliseconds.ts"
@@ -80,6 +81,19 @@ export const keyOf = (key: string): Checked<Key> =>
   typeof key === "string" && isKey(key)
     ? key as Key
     : refuseText("a key", key, keyRule)
+
+export const checkKeys = (keys: ReadonlyArray<string>): Checked<ReadonlyArray<Key>> => {
+  if (!Array.isArray(keys) || keys.length > maxWideTxnOperations) {
+    return invalid(`one call reads an array of at most ${maxWideTxnOperations} keys`)
+  }
+  const checked: Array<Key> = []
+  for (const key of keys) {
+    const one = keyOf(key)
+    if (one instanceof InvalidRequest) return one
+    checked.push(one)
+  }
+  return checked
+}
 
 export const checkBound = (name: string, bound: string | undefined): Checked<string | null> => {
   if (bound === undefined) return null

@@ -10,28 +10,26 @@ import type {
   ReadOptions
 } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
-import { maxWideTxnOperations } from "../domain/Command.ts"
-import type { Key } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
 import {
   callNames,
   checkBound,
   type Checked,
   checkFlag,
+  checkKeys,
   checkRevision,
   checkTimeout,
-  invalid,
-  keyOf
+  invalid
 } from "./Checks.ts"
 import type { Page } from "./Page.ts"
-import { writeOptions } from "./WriteChecks.ts"
+import { checkSetMany, writeOptions } from "./WriteChecks.ts"
 
 export { isAttaching } from "./AttachChecks.ts"
 export { keyOf, leaseOf, ttlOf } from "./Checks.ts"
 export { grantOf } from "./GrantChecks.ts"
 export { keyPlaceOf, placeOf } from "./SessionChecks.ts"
 export { type CheckedWatch, watchOf } from "./WatchChecks.ts"
-export { compactCommand, deleteCommand, deleteRangeCommand, setCommand, setManyCommand } from "./WriteChecks.ts"
+export { compactCommand, deleteCommand, deleteRangeCommand, setCommand } from "./WriteChecks.ts"
 
 const defaultLimit = 1000
 const maxLimit = 10_000
@@ -83,18 +81,12 @@ export const demandOf = (options: ReadOptions | undefined, isPage = false): Chec
 export const atOf = (options: AtRevision | undefined): Checked<Revision | null> =>
   checkRevision("atRevision", options?.atRevision, 0)
 
-export const keysOf = (keys: ReadonlyArray<string>): Checked<ReadonlyArray<Key>> => {
-  if (!Array.isArray(keys) || keys.length > maxWideTxnOperations) {
-    return invalid(`one call reads an array of at most ${maxWideTxnOperations} keys`)
-  }
-  const checked: Array<Key> = []
-  for (const key of keys) {
-    const one = keyOf(key)
-    if (one instanceof InvalidRequest) return one
-    checked.push(one)
-  }
-  return checked
-}
+/** Released programs expect this and `setManyCommand` to refuse an empty batch, which the calls themselves accept. */
+export const keysOf: typeof checkKeys = (keys) =>
+  keys?.length === 0 ? invalid("name at least one key") : checkKeys(keys)
+
+export const setManyCommand: typeof checkSetMany = (entries, maxBytes) =>
+  entries?.length === 0 ? invalid("name at least one entry") : checkSetMany(entries, maxBytes)
 
 export const pageOf = (options: ListOptions | undefined): Checked<Page> => {
   const limit = options?.limit ?? defaultLimit

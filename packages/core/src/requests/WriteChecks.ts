@@ -81,7 +81,7 @@ export const setCommand = (
   return attached instanceof InvalidRequest ? attached : { ...put, ...attached }
 }
 
-export const setManyCommand = (
+export const checkSetMany = (
   entries: ReadonlyArray<readonly [string, Uint8Array | string]>,
   maxBytes: number
 ): Checked<Command> => {

@@ -8,9 +8,9 @@ import { hasFeature } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { answered } from "../requests/Answers.ts"
-import { type Checked, keyOf } from "../requests/Checks.ts"
+import { type Checked, checkKeys, keyOf } from "../requests/Checks.ts"
 import type { Page } from "../requests/Page.ts"
-import { atOf, deadlineOf, demandOf, keysOf, pageOf, type ReadDemand } from "../requests/Requests.ts"
+import { atOf, deadlineOf, demandOf, pageOf, type ReadDemand } from "../requests/Requests.ts"
 import { type Calls, type Look, unsupportedYet } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
 import { demandAt, entryLook, manyLook, pageLook } from "./LongReads.ts"
@@ -123,7 +123,7 @@ export const makeReads = (node: RaftNode, calls: Calls): Reads => {
     get: get as Reads["get"],
     list: list as Reads["list"],
     getMany: (keys, options) => {
-      const checked = keysOf(keys)
+      const checked = checkKeys(keys)
       if (checked instanceof InvalidRequest) return Effect.fail(checked)
       const at = atOf(options)
       const demand = demandOf(options, true)

@@ -20,11 +20,11 @@ import { isAttaching } from "../requests/AttachChecks.ts"
 import { checkTimeout, invalid } from "../requests/Checks.ts"
 import { keyPlaceOf, placeOf } from "../requests/SessionChecks.ts"
 import {
+  checkSetMany,
   compactCommand,
   deleteCommand,
   deleteRangeCommand,
   setCommand,
-  setManyCommand,
   writeOptions
 } from "../requests/WriteChecks.ts"
 import type { Calls } from "./Calls.ts"
@@ -105,7 +105,7 @@ export const makeWrites = (node: RaftNode, calls: Calls, valueBytes: number): Wr
     )) as DistKv["Service"]["set"],
   setMany: (entries, options) =>
     calls.write(
-      setManyCommand(entries, valueBytes),
+      checkSetMany(entries, valueBytes),
       checkTimeout(writeOptions.write, options),
       (outcome, record) =>
         outcome._tag === "Done" ? Exit.succeed({ revision: outcome.revision }) : refusedOutcome(outcome, record),

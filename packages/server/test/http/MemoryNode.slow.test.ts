@@ -48,12 +48,13 @@ describe("a whole node behind HTTP", () => {
           ["a", String(first), "/wA="],
           ["b", String(first), ""]
         ])
+        assert.strictEqual((yield* set('{"entries":[]}')).status, 200)
+        assert.deepStrictEqual(jsonOf(yield* ask("GET /v1/kv")).entries, listed)
         const entry = '{"key":"c","value":"eA=="}'
         for (
           const body of [
             "",
             "{}",
-            '{"entries":[]}',
             '{"entries":[{"key":"c"}]}',
             '{"entries":[{"key":"","value":""}]}',
             '{"entries":[{"key":"c","value":"no base64"}]}',

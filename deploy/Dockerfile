@@ -1,5 +1,5 @@
 # npm run pack -- --to deploy/packed
-# docker build --tag distkv:0.8.0 deploy
+# docker build --tag distkv:0.9.0 deploy
 FROM node:24-slim
 
 # The program is a bundle that contains Effect, so it needs no peer dependencies. LMDB comes prebuilt.

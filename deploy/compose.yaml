@@ -4,7 +4,7 @@
 name: distkv
 
 x-replica: &replica
-  image: distkv:0.8.0
+  image: distkv:0.9.0
   pull_policy: never
   environment:
     DISTKV_PEERS: kv:12000

@@ -1,4 +1,4 @@
-# Makes a draft of a release from a tag such as v0.8.0. It publishes nothing to a registry.
+# Makes a draft of a release from a tag such as v0.9.0. It publishes nothing to a registry.
 #
 # This workflow has not run yet. It passes actionlint, and its packing steps have run by hand on x64, without Docker.
 # Start it by hand for a dry run, which builds the same files, and keeps them as the artifact "release".

@@ -8,7 +8,7 @@ name: shop
 services:
   redis:
     # From deploy/Dockerfile.
-    image: distkv:0.8.0
+    image: distkv:0.9.0
     pull_policy: never
     hostname: redis
     environment:
@@ -34,7 +34,7 @@ services:
 
   # Any service on Redis. This is that of deploy/run, without distkv run.
   shop:
-    image: shop:0.8.0
+    image: shop:0.9.0
     pull_policy: never
     entrypoint: [node, /app/server.mjs]
     scale: 2

@@ -1,5 +1,5 @@
 # npm run pack -- --to deploy/run/packed
-# docker build --tag shop:0.8.0 deploy/run
+# docker build --tag shop:0.9.0 deploy/run
 FROM node:24-slim
 
 # Your service, as it was. For an image without Node, see python/Dockerfile.

@@ -4,7 +4,7 @@
 name: shop
 
 x-replica: &replica
-  image: shop:0.8.0
+  image: shop:0.9.0
   pull_policy: never
   environment:
     DISTKV_PEERS: shop-peers:12000

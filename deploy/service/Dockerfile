@@ -1,5 +1,5 @@
 # npm run pack -- --to deploy/service/packed
-# docker build --tag shop:0.8.0 deploy/service
+# docker build --tag shop:0.9.0 deploy/service
 FROM node:24-slim
 
 COPY packed/distkv-promises-*.tgz /tmp/install/

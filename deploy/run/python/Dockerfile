@@ -1,5 +1,5 @@
 # npm run pack -- --standalone --to deploy/run/python/packed
-# docker build --tag shop:0.8.0 deploy/run/python
+# docker build --tag shop:0.9.0 deploy/run/python
 #
 # The base needs no Node. It needs a recent glibc, which Python's slim images have too, and Alpine lacks.
 FROM debian:12-slim

@@ -39,7 +39,7 @@ import * as Snapshots from "./Snapshots.ts"
 import { TurnWork } from "./TurnWork.ts"
 
 /** The program's version, which other nodes and operators can see. */
-export const version = "0.8.0"
+export const version = "0.9.0"
 
 export interface RaftNode extends Omit<Assembly, "roles">, Lifecycle.Lifecycle, Lifecycle.Started {
   /** Calls wait for the node on this clock. The caller's may be a `TestClock` that stands still. */

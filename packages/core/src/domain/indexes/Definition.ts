@@ -7,7 +7,7 @@ import { toCopyKey, toEntryBase } from "./Layout.ts"
 /** The level of a cluster from which it has indexes, and their keys are closed to writers. */
 export const indexLevel = 5
 
-export const indexLevelRefusal: string = "indexes need a version after 0.8.0 on all members, and then " +
+export const indexLevelRefusal: string = "indexes need version 0.9.0 or later on all members, and then " +
   "`distkv upgrade --finish`; nothing was changed"
 
 export const maxIndexFields = 4

@@ -76,8 +76,14 @@ export class Succession implements BucketFounder {
   private findObstacle(tail: Link): string | null {
     const { node, takeoverMs } = this.parts
     const { url } = this.chain.bucket
-    if (tail.mayStillServe === true && tail.base !== null && this.silentMs < noticeMs) {
+    const stopMs = tail.mayStillServe === true && (tail.base !== null || tail.term > 0) ? noticeMs : 0
+    if (this.silentMs < stopMs) {
       return `the cluster of ${url} was declared dead, and gets ${noticeMs / 1000} s to notice that`
+    }
+    // Without data, no state can carry the wait for its leases.
+    const leaseMs = tail.base === null ? tail.leaseMs : 0
+    if (tail.standing === "dead" && this.silentMs < stopMs + leaseMs) {
+      return `the cluster of ${url} ended before its first snapshot, and its locks may be held for ${leaseMs / 1000} s`
     }
     if (tail.standing === "sealed" || tail.standing === "dead" || this.isOwnClaim(tail)) return null
     const isQuiet = this.silentMs >= yieldsFor.claim * node.state.parts.electionTimeout
@@ -86,8 +92,7 @@ export class Succession implements BucketFounder {
     const agreedMs = findTakeoverMs(tail, takeoverMs)
     // A cluster that has just written, as at its founding, must not be proposed for replacement.
     if (agreedMs === null) return isQuiet ? `${alive}. ${howToDeclareDead(this.chain.bucket)}` : alive
-    // Without data, no state can carry the wait for its leases.
-    const waitMs = agreedMs + (tail.base === null ? tail.leaseMs : 0)
+    const waitMs = agreedMs + leaseMs
     return this.silentMs >= waitMs ? null : `${alive}; it is replaced after ${waitMs / 1000} s of silence`
   }
 

@@ -55,8 +55,13 @@ describe("a node whose log is damaged in the middle", () => {
     Effect.gen(function*() {
       const cluster = yield* startCluster(yield* temporaryDirectory, ids)
       const client = yield* clientOf([cluster.nodes.get("n1")!, cluster.nodes.get("n2")!])
-      for (let i = 0; i < values; i++) yield* client.set(`key${i}`, `${marker}${i}.`, { timeout: "20 seconds" })
       const damaged = cluster.nodes.get("n3")!
+      const reader = yield* clientOf([damaged])
+      for (let i = 0; i < values; i++) {
+        yield* client.set(`key${i}`, `${marker}${i}.`, { timeout: "20 seconds" })
+        // A follower may get many entries in one write, and damage to its last write is another case.
+        yield* reader.get(`key${i}`, { timeout: "20 seconds" })
+      }
       yield* damaged.signal("SIGTERM")
       yield* within("n3 closes", Duration.seconds(20), damaged.ended, damaged.stderr)
       const dir = cluster.dirOf("n3")
@@ -64,7 +69,7 @@ describe("a node whose log is damaged in the middle", () => {
 
       const started = yield* runCommand(["start", "--data-dir", dir, "--raft", "127.0.0.1:0", "--http", "127.0.0.1:0"])
       assert.strictEqual(started.status, 1, started.stderr)
-      assert.match(started.stderr, /log is damaged/)
+      assert.match(started.stderr, /log is damaged/, started.stderr)
       const verified = yield* runCommand(["verify", "--data-dir", dir])
       assert.strictEqual(verified.status, 1, verified.stderr)
       const other = cluster.nodes.get("n1")!.ready

@@ -217,10 +217,11 @@ export class Links {
   readonly isDown = (id: NodeId): boolean => this.peers.get(id)?.isDown === true
   readonly isStarved = (id: NodeId): boolean => this.peers.get(id)?.link?.pings.isPeerSlow === true
 
-  /** Notes and logs a failed attempt to reach a member. */
+  /** Notes and logs a failed attempt to reach a member, unless it has connected meanwhile, as from a new address. */
   unreached(id: NodeId, reason: string): void {
     const peer = this.peers.get(id)
-    if (peer?.link === null) peer.isDown = reason.includes("ECONNREFUSED")
+    if (peer?.link !== null) return
+    peer.isDown = reason.includes("ECONNREFUSED")
     this.refusals.report(id, `${id} cannot be reached: ${reason}`)
   }
 

@@ -134,6 +134,23 @@ describe("a meeting", () => {
       yield* until("they are connected", () => connected(one))
     }))
 
+  it.live("does not blame a member's old address once the member has connected from its new one", () =>
+    Effect.gen(function*() {
+      const { logged, station: one } = yield* makeReplica("n1", { secret })
+      const { station: moved } = yield* makeReplica("n2", { secret })
+      const attempts: Array<Socket> = []
+      const address = (yield* makeServer((socket) => attempts.push(socket))) as Address
+      const membership = membershipOf(memberOf(one), { ...memberOf(moved), address })
+      one.open.setMembership(membership)
+      yield* until("the old address is tried", () => attempts.length > 0)
+      moved.open.setMembership(membership)
+      yield* until("they are connected", () => connected(one))
+      for (const socket of attempts) socket.destroy()
+      yield* until("only the link remains", () => count("TCPSocketWrap") === 2)
+      yield* Effect.sleep(100)
+      assert.notInclude(logged.join("\n"), "cannot be reached")
+    }))
+
   it.live.skipIf(!hasIpv6)(
     "gives a listener on all interfaces its address on the network in use",
     () =>

@@ -5,6 +5,7 @@ import type * as http from "node:http"
 import { Unreachable } from "./calls/Unreachable.ts"
 import { builtin } from "./connections/Builtins.ts"
 import { type BareEndpoint, requestTo } from "./connections/Endpoint.ts"
+import { describeCause } from "./connections/Losses.ts"
 import { tlsFailureOf } from "./connections/TlsFailures.ts"
 import { awaitDeath, type Probing } from "./http/Liveness.ts"
 import { judgeRefusal } from "./http/Refusals.ts"
@@ -36,7 +37,7 @@ export const reasonOf = (cause: unknown): string => {
 }
 
 const unreachable = (endpoint: BareEndpoint) => (cause: unknown) =>
-  new Unreachable({ message: `${endpoint.url} cannot be reached: ${reasonOf(cause)}` })
+  new Unreachable({ message: `${endpoint.url} cannot be reached: ${describeCause(cause)}` })
 
 /** Begins a request. Unlike `fetch`, it has no time limit of its own for the head or the body. */
 const begin = (

@@ -180,11 +180,13 @@ describe("the command line", () => {
   it.live("a cluster that cannot be reached is a failure for sure", () =>
     Effect.gen(function*() {
       const endpoint = yield* nobody
-      yield* each([["get", "k"], ["set", "k", "v"], ["list"], ["compact", "1"], ["status"], ["transfer"]], (command) =>
+      const calls = [["get", "k"], ["set", "k", "v"], ["list"], ["compact", "1"], ["status"], ["transfer"]]
+      yield* each([...calls, ["backup", "-"]], (command) =>
         Effect.gen(function*() {
           const { status, stderr } = yield* runProgram([...command, "--endpoint", endpoint])
           assert.strictEqual(status, 1, command.join(" "))
           assert.include(stderr, endpoint)
+          assert.include(stderr, "nothing listens there", command.join(" "))
         }))
     }))
 })

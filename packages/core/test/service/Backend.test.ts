@@ -90,6 +90,12 @@ test("a restricted backend has no tokens, and cannot get other rights", (kv) =>
     }
   }))
 
+test("a reader cannot add to the log with an empty batch", (kv) =>
+  Effect.gen(function*() {
+    const reader = backendFor(kv, Effect.runFork).restrict({ ...writer, role: "read" }, "SHA256:r")!
+    assert.propertyVal(yield* Effect.flip(reader.kv.setMany([])), "denied", "Forbidden")
+  }))
+
 test("every backend refuses the same keep-alives", (kv) =>
   Effect.gen(function*() {
     const own = backendFor(kv, Effect.runFork)

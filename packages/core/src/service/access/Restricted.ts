@@ -87,7 +87,11 @@ const restrictWrites = (kv: Service, rights: Rights, own: Owner): Writes => {
         (rest) => kv.set(key, value, rest)
       )) as Service["set"],
     setMany: (entries, options = {}) =>
-      write(denyAny(entries, ([key]) => denyWrite(rights, key)), options, (rest) => kv.setMany(entries, rest)),
+      write(
+        readOnly ?? denyAny(entries, ([key]) => denyWrite(rights, key)),
+        options,
+        (rest) => kv.setMany(entries, rest)
+      ),
     delete: (key, options = {}) => write(denyWrite(rights, key), options, (rest) => kv.delete(key, rest)),
     deleteRange: (options) => write(denyRangeWrite(rights, options), options, kv.deleteRange),
     txn: (txn, options = {}) =>

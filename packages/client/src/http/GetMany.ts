@@ -11,11 +11,11 @@ import {
   millisOf,
   monotonicNow,
   Op,
-  type ReadOptions,
-  type Revision
+  type ReadOptions
 } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
 import type { Failure } from "../calls/Link.ts"
+import { tokenCalls } from "../TokenCalls.ts"
 import { type Asker, perform } from "./Operation.ts"
 import * as Store from "./StoreOperations.ts"
 
@@ -35,6 +35,10 @@ const tooMuch = () =>
 const suitsTxn = ({ atRevision, consistency = "linearizable", minRevision }: Options): boolean =>
   consistency === "linearizable" && minRevision === undefined && atRevision === undefined
 
+/** An empty batch has a revision too, which is that of a read of any key that the caller may read. */
+const findReadableKey = (asker: Asker, timeout: number): Effect.Effect<string, Failure> =>
+  Effect.map(tokenCalls(asker).whoami({ timeout }), ({ prefixes }) => prefixes[0] ?? "-")
+
 export const getMany = (
   asker: Asker,
   keys: ReadonlyArray<string>,
@@ -44,11 +48,7 @@ export const getMany = (
     const deadline = (yield* monotonicNow) +
       millisOf(options.timeout ?? defaultTimeoutMs)
     const left = Effect.map(monotonicNow, (now) => Math.max(1, Math.floor(deadline - now)))
-    if (keys.length === 0) {
-      const { revision } = yield* perform(asker, () => Store.txn({ then: [] }, undefined), yield* left)
-      return { entries: [], revision: options.atRevision as Revision ?? revision, consistency: "linearizable" }
-    }
-    if (keys.length > 1 && suitsTxn(options)) {
+    if (keys.length !== 1 && suitsTxn(options)) {
       const reads = () => Store.txn({ then: keys.map((key) => Op.get(key)) }, undefined)
       const txn = yield* Effect.result(perform(asker, reads, yield* left))
       if (txn._tag === "Success") {
@@ -66,7 +66,7 @@ export const getMany = (
         Effect.catchTag("KeyNotFound", ({ consistency = "linearizable", revision }) =>
           Effect.succeed({ entry: null, consistency, revision }))
       )
-    const [first = "", ...others] = keys
+    const [first = yield* findReadableKey(asker, yield* left), ...others] = keys
     while (true) {
       const { consistency, entry, revision } = yield* read(first, {})
       let bytes = entry?.value.length ?? 0
@@ -81,6 +81,6 @@ export const getMany = (
       if (isCut && (yield* left) > 1) {
         continue
       }
-      return { entries: [entry, ...(yield* Effect.fromResult(rest))], revision, consistency }
+      return { entries: [entry, ...(yield* Effect.fromResult(rest))].slice(0, keys.length), revision, consistency }
     }
   })

@@ -102,6 +102,16 @@ describe("a token", () => {
         assert.strictEqual(error._tag === "InvalidRequest" && error.denied, denied)
       }
     }))
+
+  it.live("may read an empty batch over HTTP with any consistency, whatever its prefixes", () =>
+    onGuarded(function*({ create, kv, url }) {
+      const client = RemoteDistKv.layer({ endpoints: [url], token: yield* create("a", "read", "a/"), webSocket: false })
+      const { revision } = yield* kv.set("a/", "x")
+      for (const consistency of ["linearizable", "stale"] as const) {
+        const read = yield* Effect.provide(DistKv.use((remote) => remote.getMany([], { consistency })), client)
+        assert.deepStrictEqual(read, { entries: [], revision, consistency })
+      }
+    }))
 })
 
 describe("the end of a token", () => {

@@ -160,6 +160,10 @@ const manyLaws: ReadonlyArray<DistKvLaw> = [
       const [now, before] = [yield* kv.getMany([]), yield* kv.getMany([], { atRevision: start + 1 })]
       yield* expectEqual("getMany", [now.entries, now.revision], [[], start + 2])
       yield* expectEqual("in the past", [before.entries, before.revision], [[], start + 1])
+      const stale = yield* kv.getMany([], { consistency: "stale", minRevision: start + 2 })
+      yield* expectEqual("stale", [stale.entries, stale.revision, stale.consistency], [[], start + 2, "stale"])
+      const future = yield* Effect.flip(kv.getMany([], { atRevision: start + 1000 }))
+      yield* expectEqual("in the future", future._tag, "InvalidRequest")
     })),
   law("several keys may have 16 MiB together", (kv) =>
     Effect.gen(function*() {

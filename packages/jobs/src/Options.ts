@@ -7,7 +7,15 @@ import {
   InvalidRequest,
   readMillis
 } from "@distkv/core/internal/contract"
-import { defaultPriority, invalid, isObject, maxRunningLimit, maxTtlMs, priorities } from "@distkv/core/internal/jobs"
+import {
+  defaultPriority,
+  invalid,
+  isObject,
+  maxRunningLimit,
+  maxTtlMs,
+  priorities,
+  refuseText
+} from "@distkv/core/internal/jobs"
 import type { JobOptions, QueueOptions, WorkOptions } from "./JobQueueCalls.ts"
 
 export type QueueTerms = Readonly<Record<keyof QueueOptions, number>>
@@ -63,7 +71,7 @@ const checkCount = (name: string, count: number, most: number): Checked<number> 
 export const checkName = (what: string, name: string): Checked<string> =>
   typeof name === "string" && name !== "" && name.length <= maxNameLength
     ? name
-    : invalid(`${what} must be a string of 1 to ${maxNameLength} characters`)
+    : refuseText(what, name, `${what} must be a string of 1 to ${maxNameLength} characters`)
 
 export const checkQueueOptions = (options?: QueueOptions): Checked<QueueTerms> =>
   checkAll<QueueOptions, QueueTerms>(options, (given) => {

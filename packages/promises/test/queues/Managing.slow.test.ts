@@ -185,7 +185,7 @@ describe("managing", { timeout: 120_000 }, () => {
     const refusals = [
       [kv.queue("q").result("a"), /keepCompleted/],
       [queue.result("a", { timeout: 1 } as never), /unknown option "timeout"/],
-      [queue.get(7 as never), /id must be a string/],
+      [queue.get(7 as never), /id must be a string, but is a number/],
       [queue.runNow(""), /id must be a string/],
       [queue.list(undefined as never), /state must be one of: waiting/],
       [queue.list({ state: "active" as never }), /state must be/],

@@ -8,6 +8,15 @@ import { ReplyParser } from "../protocol/ReplyParser.ts"
 
 const silenceMs = 30_000
 
+/** Node's messages for the usual mistakes only repeat their codes. */
+const reasons: Readonly<Record<string, string>> = {
+  ECONNREFUSED: "nothing listens there: start the server, or correct the URL",
+  ENOTFOUND: "the name is unknown: correct the URL"
+}
+
+const describeError = ({ code = "", message }: NodeJS.ErrnoException): string =>
+  code in reasons ? `${reasons[code]} (${code})` : message || code
+
 export class Client {
   readonly #url: URL
   readonly #socket: Socket
@@ -29,7 +38,7 @@ export class Client {
     this.#socket.setNoDelay().setTimeout(silenceMs)
       .on("timeout", () => void (this.#waiting.length > 0 && this.#fail(`no answer within ${silenceMs / 1000} s`)))
       .on("data", (chunk: Buffer) => this.#receive(chunk))
-      .on("error", (error: NodeJS.ErrnoException) => this.#fail(error.message || String(error.code)))
+      .on("error", (error: NodeJS.ErrnoException) => this.#fail(describeError(error)))
       .on("close", () => this.close())
   }
 

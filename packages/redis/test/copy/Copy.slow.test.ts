@@ -1,3 +1,4 @@
+import { drawPort } from "@distkv/harness"
 import { assert, expect, it } from "vitest"
 import { copyKeys, type CopyOptions, type CopyProgress } from "../../src/copy/copyKeys.ts"
 import { MiB } from "../../src/protocol/Limits.ts"
@@ -226,4 +227,10 @@ it("copies to a target that forbids CONFIG", async () => {
   from.call("SET a 1")
   to.intercept = ([name]) => name === "CONFIG" ? new ReplyError("ERR unknown command") : undefined
   assert.strictEqual(await copy(), 1)
+})
+
+it("says in words that nothing listens at a URL", async () => {
+  const { from } = await start()
+  const nobody = new URL(`redis://127.0.0.1:${await drawPort()}`)
+  await expect(copyKeys(from.url, nobody)).rejects.toThrow(`${nobody.host}: nothing listens there`)
 })

@@ -1,8 +1,9 @@
 /** Who may continue a chain (I150, I153, I156), and what a node says while it waits for that. */
 import { BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect } from "effect"
-import { Chain } from "../src/chain/Chain.ts"
+import { Effect, Exit } from "effect"
+import { Chain, numberOf, recordsPrefix } from "../src/chain/Chain.ts"
+import { headAfter } from "../src/chain/Record.ts"
 import { backedUp, backupOf, keysOf, logOf, restoredKeys, wallClock, write, writeFor } from "./worlds.ts"
 
 const rename = (world: BucketWorld, name: string): void => {
@@ -44,6 +45,17 @@ it("the probe fails for credentials that can write but not read", () => {
   const { bucket, replicas: { world } } = new BucketWorld()
   const chain = new Chain({ ...bucket.client(world.root), read: () => Effect.succeed(null) })
   assert.include(String(world.runEffect(chain.probe, T)), "allow reading")
+})
+
+// fails-with: trusts-a-pruned-number
+it("a record does not count if its number is free only because it was pruned", () => {
+  const world = backedUp({ backupKeep: 2 * T }, 1)
+  const late = headAfter(world.tail!)
+  writeFor(world, 30)
+  assert.isAbove(numberOf(world.bucket.keys(recordsPrefix)[0]!)!, late.number)
+  const chain = new Chain(world.bucket.client(world.replicas.world.root))
+  const appended = world.replicas.world.runEffect(chain.append(late), 5 * T)
+  assert.deepStrictEqual(appended, Exit.succeed(null))
 })
 
 it.each([{}, { takeoverAfter: 600 * T }])(

@@ -51,6 +51,7 @@ const lawsByPart: Partial<Record<StoragePart, ReadonlyArray<string>>> = {
     "service: a live value keeps the last value that decodes, and reports a newer one that does not",
     "service: a collection stores JSON below its prefix, and names a value that does not fit",
     "service: several keys are read at one revision",
+    "service: an empty batch reads and changes nothing",
     "service: a collection's watch and live copies report a bad value, and go on",
     "service: an entry can be read as it was at any revision",
     "service: after a compaction, the store can be read from that revision on",

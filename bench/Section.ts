@@ -106,7 +106,7 @@ export const defineComparison = (
       const measurements: Array<Measurement> = []
       for (const some of comparison.isSequential === true ? groups.map((group) => [group]) : [groups]) {
         measurements.push(...await run(testbed, some, plan, (further) => conclude([...measurements, ...further])))
-        // Paused clusters keep their memory, and with large values an etcd node takes 3 GB.
+        // Paused clusters keep their memory, and with large values an etcd node takes several GB.
         if (comparison.isSequential === true && !options.quick) await stopClusters(testbed, some)
       }
       print(conclude(measurements))

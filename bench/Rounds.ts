@@ -161,26 +161,27 @@ export const warmUp = async (contender: Contender, level: Level, seconds: number
 const warmCalls = 300_000
 /** A slow load, such as one of large values or of locks, is warmed up for no longer than this. */
 const maxWarmSeconds = 20
-/** A warm-up ends after this many bytes of values, because each etcd node keeps its recent log in memory. */
-const maxWarmBytes = 2 ** 30
+/** etcd's warm-up ends after this many bytes of values, because each of its nodes keeps the recent log in memory. */
+const maxEtcdWarmBytes = 2 ** 30
+
+/** distkv has no such bound, or its turns would come before it begins to remove history. */
+const countWarmCalls = ({ clusters }: Contender, { valueBytes }: Level): number =>
+  clusters.some(({ name }) => name === "etcd") ? Math.min(warmCalls, maxEtcdWarmBytes / valueBytes) : warmCalls
 
 /** Repeats a load of `seconds` until it has made enough calls. */
 export const warmUpByCount = async (
   load: (ms: number) => Promise<LoadResult>,
   seconds: number,
-  valueBytes = 1
+  enough: number = warmCalls
 ): Promise<void> => {
   if (seconds === 0) return
-  const enough = Math.min(warmCalls, maxWarmBytes / valueBytes)
   let [calls, spent] = [0, 0]
   for (; calls < enough && spent < maxWarmSeconds; spent += seconds) calls += (await load(seconds * 1000)).operations
 }
 
 /** The first warm-up of a plan, for reports. */
 export const describeWarmUp = ({ warmUp }: Plan): string =>
-  warmUp === 0
-    ? "no warm-up"
-    : `a warm-up of ${warmCalls.toLocaleString("en")} calls, ${maxWarmBytes / 2 ** 30} GiB or ${maxWarmSeconds} s`
+  warmUp === 0 ? "no warm-up" : `a warm-up of ${warmCalls.toLocaleString("en")} calls or ${maxWarmSeconds} s`
 
 /** The maximum number of attempts at a measurement with a stable leader. */
 const attempts = 4
@@ -223,7 +224,7 @@ const turn = async (
   const seen = warm.get(contender) ?? new Set()
   warm.set(contender, seen)
   if (seen.has(group.label)) await warmUp(contender, group.level, 1)
-  else await warmUpByCount((ms) => contender.load(group.level, ms), plan.warmUp, group.level.valueBytes)
+  else await warmUpByCount((ms) => contender.load(group.level, ms), plan.warmUp, countWarmCalls(contender, group.level))
   seen.add(group.label)
   const taken = await withStableLeader(
     contender.clusters,

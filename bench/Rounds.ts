@@ -164,7 +164,7 @@ const maxWarmSeconds = 20
 /** etcd's warm-up ends after this many bytes of values, because each of its nodes keeps the recent log in memory. */
 const maxEtcdWarmBytes = 2 ** 30
 
-/** distkv has no such bound, or its turns would come before it begins to remove history. */
+/** The calls of a first warm-up. Only etcd's is cut short, so that distkv's turns include the removal of history. */
 const countWarmCalls = ({ clusters }: Contender, { valueBytes }: Level): number =>
   clusters.some(({ name }) => name === "etcd") ? Math.min(warmCalls, maxEtcdWarmBytes / valueBytes) : warmCalls
 

@@ -179,7 +179,9 @@ export class Leading {
     }
     const hasGap = appender.hasGap(tail)
     const snapshot = uploaded !== null && (hasGap || tail.last.index >= uploaded.base.index) ? uploaded : null
-    const isDue = snapshot !== null || floor !== null || (!hasGap && this.dueIndex > tail.last.index) ||
+    // A gap keeps the entries out of the chain, but a successor must still learn how long their leases last.
+    const hasNews = hasGap ? permit.wantedLeaseMs > tail.leaseMs : this.dueIndex > tail.last.index
+    const isDue = snapshot !== null || floor !== null || hasNews ||
       tail.takeoverMs !== takeoverMs || tail.name !== (patient.name ?? undefined) || permit.awaitsLongerLeases ||
       (takeoverMs !== null && now >= appender.appendedAt + heartbeatMs)
     if (!isDue) return now < this.lookAt ? "idle" : yield* Effect.as(appender.lookAfter(tail), "more" as const)

@@ -76,14 +76,15 @@ export class Succession implements BucketFounder {
   private findObstacle(tail: Link): string | null {
     const { node, takeoverMs } = this.parts
     const { url } = this.chain.bucket
-    const stopMs = tail.mayStillServe === true && (tail.base !== null || tail.term > 0) ? noticeMs : 0
+    const stopMs = tail.mayStillServe === true ? noticeMs : 0
     if (this.silentMs < stopMs) {
       return `the cluster of ${url} was declared dead, and gets ${noticeMs / 1000} s to notice that`
     }
     // Without data, no state can carry the wait for its leases.
     const leaseMs = tail.base === null ? tail.leaseMs : 0
     if (tail.standing === "dead" && this.silentMs < stopMs + leaseMs) {
-      return `the cluster of ${url} ended before its first snapshot, and its locks may be held for ${leaseMs / 1000} s`
+      return `the cluster of ${url} ended before its first snapshot, and its locks may be held for ` +
+        `${leaseMs / 1000} s. If their holders have stopped, another prefix starts at once`
     }
     if (tail.standing === "sealed" || tail.standing === "dead" || this.isOwnClaim(tail)) return null
     const isQuiet = this.silentMs >= yieldsFor.claim * node.state.parts.electionTimeout

@@ -1,11 +1,10 @@
 /** What a start from the bucket does to times to live (I141), to locks (I142), and to workers. */
 import { type DistKv, type LeaseId, Op } from "@distkv/core"
 import { acquireSharedLease } from "@distkv/core/internal/simulator"
-import { BucketWorld, T } from "@distkv/simulator/internal"
+import { type BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { snapshotsPrefix } from "../src/chain/Parts.ts"
-import { backedUp, isServed, keysOf, leaderOf } from "./worlds.ts"
+import { backedUp, isServed, keysOf, leaderOf, withoutSnapshot } from "./worlds.ts"
 
 const takeoverAfter = 8 * T
 const hour = 3600 * T
@@ -148,29 +147,34 @@ it("with takeoverAfter, a long lock is not acknowledged while the bucket is away
   assert.include(Exit.isSuccess(exit) ? exit.value.message : "", "once the bucket has it")
 })
 
-// fails-with: founds-before-old-locks-end
+// fails-with: founds-before-old-locks-end, records-no-lease-without-a-snapshot
 describe("a lock of a cluster that ends before its first snapshot", () => {
-  const ends: Readonly<Record<string, (world: BucketWorld) => unknown>> = {
-    "falls silent": (world) => world.kill(),
-    "is declared dead by an operator": (world) => {
+  const ends = {
+    "falls silent": (world: BucketWorld) => world.kill(),
+    "is declared dead by an operator": (world: BucketWorld) => {
       world.kill()
       world.declareDead()
     },
-    "is declared dead by its last member": (world) => {
+    "is declared dead by its last member": (world: BucketWorld) => {
       world.kill(world.replicas.all.slice(1))
       world.replicas.until("the declaration", () => world.tail?.standing === "dead", 2 * takeoverAfter)
     }
   }
 
-  it.each(Object.keys(ends))("is over before the next cluster serves, if it %s (I97)", (end) => {
-    const world = new BucketWorld({ settings: { takeoverAfter } })
-    world.bucket.script = ({ key, kind }) =>
-      kind === "create" && key.startsWith(snapshotsPrefix) ? { arrivalsMs: [], end: { _tag: "Silence" } } : undefined
-    world.add(3)
-    world.replicas.awaitWhole()
+  it.each(
+    [
+      ["falls silent", { takeoverAfter }],
+      ["is declared dead by an operator", { takeoverAfter }],
+      ["is declared dead by an operator", {}],
+      ["is declared dead by its last member", { takeoverAfter }]
+    ] as const
+  )("is over before the next cluster serves, if it %s with %o (I97)", (end, settings) => {
+    const world = withoutSnapshot(settings, 3)
     const [began, ttl] = [world.replicas.now, 25 * T]
     call(world, hold("held", ttl))
-    ends[end]!(world)
+    // Without takeoverAfter, the grant does not wait for its record.
+    if (!("takeoverAfter" in settings)) world.replicas.run(2 * T)
+    ends[end](world)
     assert.isNull(world.tail!.base)
     world.bucket.script = () => undefined
     world.add(3)

@@ -4,7 +4,18 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { Chain, numberOf, recordsPrefix } from "../src/chain/Chain.ts"
 import { headAfter } from "../src/chain/Record.ts"
-import { backedUp, backupOf, keysOf, logOf, restoredKeys, wallClock, write, writeFor } from "./worlds.ts"
+import {
+  backedUp,
+  backupOf,
+  keysOf,
+  leaderOf,
+  logOf,
+  restoredKeys,
+  wallClock,
+  withoutSnapshot,
+  write,
+  writeFor
+} from "./worlds.ts"
 
 const rename = (world: BucketWorld, name: string): void => {
   world.close(world.replicas.all)
@@ -67,6 +78,23 @@ it.each([{}, { takeoverAfter: 600 * T }])(
     world.declareDead()
     world.replicas.until("its stop", () => world.stops.length > 0, 5.2 * T)
     assert.lengthOf(world.epochs, 1)
+    world.awaitServing()
+  }
+)
+
+// fails-with: founds-beside-a-cluster-without-a-snapshot
+it.each([{}, { takeoverAfter: 600 * T }])(
+  "a leader with %o that is declared dead before its first snapshot stops before the next begins",
+  (own) => {
+    const world = withoutSnapshot(own, 3)
+    const leader = world.replicas.node(leaderOf(world))
+    world.hidden = new Set(["r1", "r2", "r3"])
+    world.declareDead()
+    world.bucket.script = () => undefined
+    world.add(3)
+    world.replicas.until("the next cluster", () => world.epochs.length === 2, 30 * T)
+    assert.isFalse(leader.isRunning)
+    world.replicas.until("the stop of its followers", () => world.stops.length === 3, 10 * T)
     world.awaitServing()
   }
 )

@@ -3,6 +3,7 @@ import type { SettingsInput } from "@distkv/core"
 import type { BackupStatus } from "@distkv/core/internal/simulator"
 import { BucketWorld, T } from "@distkv/simulator/internal"
 import { Exit } from "effect"
+import { snapshotsPrefix } from "../src/chain/Parts.ts"
 
 /** A whole cluster whose bucket has the key `a`. */
 export const backedUp = (settings: SettingsInput = {}, count = 3): BucketWorld => {
@@ -49,4 +50,14 @@ export const writeFor = (world: BucketWorld, seconds: number, prefix = "k"): voi
     write(world, `${prefix}${String(i).padStart(3, "0")}`)
     world.replicas.run(1050)
   }
+}
+
+/** A cluster that serves, but whose first snapshot does not arrive until the bucket's script is replaced. */
+export const withoutSnapshot = (settings: SettingsInput, count: number): BucketWorld => {
+  const world = new BucketWorld({ settings, expect: count })
+  world.bucket.script = ({ key, kind }) =>
+    kind === "create" && key.startsWith(snapshotsPrefix) ? { arrivalsMs: [], end: { _tag: "Silence" } } : undefined
+  world.add(count)
+  world.replicas.awaitWhole()
+  return world
 }

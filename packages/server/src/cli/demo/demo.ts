@@ -100,14 +100,16 @@ const program = (): string => {
 
 const exampleCommands = (nodes: ReadonlyArray<Ready>): ReadonlyArray<string> => {
   const distkv = program()
-  const [first, last] = [nodes[0]!, nodes.at(-1)!]
+  // The commands avoid the first node, so that they still work after its suggested crash.
+  const last = nodes.at(-1)!
+  const writer = nodes.at(-2) ?? last
   const endpoint = (node: Ready) => node.http === "http://127.0.0.1:11000" ? "" : ` --endpoint ${node.http}`
   return [
-    `${distkv} watch${endpoint(last)}    # in another terminal: prints each change`,
-    `${distkv} set greeting hello${endpoint(first)}`,
+    `${distkv} watch greeting${endpoint(last)}    # in another terminal: prints each change`,
+    `${distkv} set greeting hello${endpoint(writer)}`,
     `${distkv} get greeting${endpoint(last)}`,
-    `${distkv} status${endpoint(first)}`,
-    `curl -X PUT --data-binary 'hello, world' ${first.http}/v1/kv/greeting`,
+    `${distkv} status${endpoint(last)}`,
+    `curl -X PUT --data-binary 'hello, world' ${writer.http}/v1/kv/greeting`,
     `curl ${last.http}/v1/kv/greeting`,
     `etcdctl --endpoints ${last.http} get greeting`,
     `redis-cli -u ${last.redis} incr visits`

@@ -109,7 +109,7 @@ export const hold = Effect.fnUntraced(function*(
   yield* Scope.addFinalizer(scope, Deferred.succeed(ended, "released"))
   const enteredAt = yield* now
   // Where a test advances the time, waits must be exact, so none is held back.
-  if (skips === null && claim.permits > 1) queues.localWaiters.noteEntry(claim.prefix, enteredAt - startedAt)
+  if (skips === null) queues.localWaiters.noteEntry(claim.prefix, enteredAt - startedAt)
   // A `TestClock` may stand still, and a loss must be noticed all the same.
   const unwatched = skips?.readTestTime === undefined ? unwatchedMs.holder : 0
   const monitor = yield* makeMonitor(Math.min(enteredAt + unwatched, nextRenewal(lease, timing)), ended, scope)

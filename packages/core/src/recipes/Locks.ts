@@ -19,9 +19,8 @@ const checkLockOptions = (
 ): Effect.Effect<Terms, InvalidRequest> =>
   Effect.suspend(() => Effect.flatMap(checkOptions(options, names), () => checkTerms(options)))
 
-/** The waiters of an overloaded semaphore may first have to queue in this process (`waiting/LocalWaiters.ts`). */
+/** The waiters of an overloaded lock may first have to queue in this process (`waiting/LocalWaiters.ts`). */
 const holdInTurn: typeof hold = (queues, claim, terms, scope) => {
-  if (claim.permits === 1) return hold(queues, claim, terms, scope)
   const { localWaiters } = queues
   const holdAfter = (ready: Latch.Latch) =>
     Effect.gen(function*() {

@@ -1,7 +1,7 @@
 /**
- * Keeps a semaphore's further waiters in this process once many in a row have given up. Entering and leaving take two
+ * Keeps a lock's further waiters in this process once many in a row have given up. Entering and leaving take two
  * writes. If those overload the nodes, the head of the queue consists of waiters that have given up, and nobody holds.
- * An exclusive lock serves so few calls that three times as many do not overload the nodes, so it keeps its order.
+ * Callers that retry would keep that state alive.
  *
  * Invariants:
  *

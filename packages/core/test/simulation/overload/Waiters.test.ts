@@ -38,40 +38,11 @@ it("a burst of waiters succeeds although a node that is short of CPU time refuse
   assert.deepStrictEqual(new Set(cluster.call(id!, holds)), new Set([true]))
 })
 
-it("after many have given up, waiters still queue in the store, in order and for their whole wait", () => {
+// fails-with: doomed-waiters-all-enter, only-semaphores-hold-waiters-back
+it.each([1, 2])("with %i permits, waiters queue in their process once many have given up, in order", (permits) => {
   const { cluster, nodes: [id] } = new Load(20, 1)
   const kv = cluster.call(id!, DistKv.use(Effect.succeed))
-  const countEntries = (): number => cluster.call(id!, kv.list({ prefix: "lock/shop/" })).entries.length
-  const order: Array<number> = []
-  const queue = (n: number, wait?: number) => {
-    const fiber = cluster.fork(id!, kv.withLock("shop", { wait })(Effect.sync(() => order.push(n))))
-    cluster.run(20)
-    return fiber
-  }
-  const holder = cluster.fork(id!, kv.withLock("shop")(Effect.never))
-  cluster.run(500)
-  queue(0)
-  for (let i = 0; i < 32; i++) queue(-1, 100)
-  cluster.run(500)
-  const waiters = [1, 2, 3, 4, 5, 6].map((n) => queue(n, n % 2 === 0 ? 60_000 : undefined))
-  cluster.run(100)
-  assert.strictEqual(countEntries(), 8)
-  const began = cluster.now
-  assert.strictEqual(
-    cluster.call(id!, Effect.flip(kv.withLock("shop", { wait: 300 })(Effect.void)))._tag,
-    "LockTimeout"
-  )
-  assert.isAtLeast(cluster.now - began, 300)
-  cluster.call(id!, Fiber.interruptAll([waiters[3]!, holder]))
-  cluster.run(2000)
-  assert.deepStrictEqual([order, countEntries()], [[0, 1, 2, 3, 5, 6], 0])
-})
-
-// fails-with: doomed-waiters-all-enter
-it("after many have given up, a semaphore's waiters queue in their process, in order and for their whole wait", () => {
-  const { cluster, nodes: [id] } = new Load(20, 1)
-  const kv = cluster.call(id!, DistKv.use(Effect.succeed))
-  const withPermit = (wait?: number) => kv.withLock("shop", { wait, permits: 2 })
+  const withPermit = (wait?: number) => kv.withLock("shop", { wait, permits })
   const countEntries = (): number => findLocks(cluster.call(id!, kv.list()).entries)[0]?.waiters.length ?? 0
   const order: Array<number> = []
   const queue = (n: number, wait?: number) => {
@@ -79,7 +50,7 @@ it("after many have given up, a semaphore's waiters queue in their process, in o
     cluster.run(20)
     return fiber
   }
-  const holders = [0, 1].map(() => cluster.fork(id!, withPermit()(Effect.never)))
+  const holders = Array.from({ length: permits }, () => cluster.fork(id!, withPermit()(Effect.never)))
   cluster.run(500)
   queue(0)
   for (let i = 0; i < 32; i++) queue(-1, 100)

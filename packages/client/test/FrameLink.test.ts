@@ -84,6 +84,20 @@ describe("a link of frames", () => {
     assert.deepStrictEqual(second?.args, [{ then: [{ set: { ...txn.then[0]!.set, ttl: 3 } }], else: [] }])
   })
 
+  // fails-with: keep-alive-awaits-the-flush
+  it("sends a keep-alive before the next turn, for which other calls wait", async () => {
+    const { frames, report, send } = script()
+    report()
+    await nextTurn()
+    const counts: Array<number> = []
+    for (const call of [set(), { name: "keepAlive", args: [[]], options: undefined } satisfies Call]) {
+      send(call)
+      await Promise.resolve()
+      counts.push(frames(FrameKind.Call).length)
+    }
+    assert.deepStrictEqual(counts, [0, 2])
+  })
+
   it("holds its channel only while a call or a probe is open", async () => {
     const { link, node, reply, report, send, state } = script()
     const held = [state.isHeld]

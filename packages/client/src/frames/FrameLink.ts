@@ -90,8 +90,10 @@ export class FrameLink implements Link {
   }
 
   send(call: Call, attempt: Attempt): void {
-    if (this.#ending === null) this.#requests.addCall(call, attempt)
-    else attempt.lose(this.#ending)
+    if (this.#ending !== null) return attempt.lose(this.#ending)
+    this.#requests.addCall(call, attempt)
+    // Keep-alives are batched already. In a busy process, waiting for another turn could cost a holder its lock.
+    if (call.name === "keepAlive") queueMicrotask(this.#flush)
   }
 
   watch(range: WatchRange, options: WatchOptions): Effect.Effect<OpenWatch, Failure, Scope.Scope> {

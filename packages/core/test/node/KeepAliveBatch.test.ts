@@ -71,6 +71,27 @@ describe("waiting keep-alives", () => {
     }))
 })
 
+// fails-with: keep-alive-worker-awaits-a-turn, keep-alive-attempt-awaits-a-turn
+it.effect("the first keep-alive is sent in the turn of its call, and those beside it share the next attempt", () =>
+  Effect.gen(function*() {
+    const leader = yield* Latch.make()
+    const sizes: Array<number> = []
+    const batch = new KeepAliveBatch({
+      now: () => 0,
+      patience: 1000,
+      ask: (leases) => {
+        sizes.push(leases.length)
+        return Effect.as(leader.await, leases.map(() => 3000))
+      }
+    })
+    const first = yield* begin(batch.ask(lease, 5000))
+    assert.deepStrictEqual(sizes, [1])
+    const others = yield* Effect.replicateEffect(begin(batch.ask(lease, 5000)), 99)
+    yield* leader.open
+    yield* Fiber.joinAll([first, ...others])
+    assert.deepStrictEqual(sizes, [1, 99])
+  }))
+
 describe("an attempt", () => {
   /** Each attempt is answered after the time that `answerMs` gives for its number, unless its timeout is shorter. */
   const withAnswers = (answerMs: (attempt: number) => number) => {

@@ -47,6 +47,8 @@ const toleranceMs = 100
 const attemptsPerCall = 4
 /** Beyond this number of running attempts, there is only one more at a time, which ends after `patience`. */
 const maxOverlap = 32
+/** A fork otherwise begins in the event loop's next turn. In a busy process, a few turns outlast a lease. */
+const inThisTurn = { startImmediately: true } as const
 
 /** The most leases in unanswered calls. Without a leader, each call stays until its deadline. */
 export const maxWaitingLeases = 64 * maxLeasesAtOnce
@@ -85,7 +87,7 @@ export class KeepAliveBatch {
       if (this.hasWorker) return Effect.onExit(restore(this.limit(answer, timeout)), leave)
       this.hasWorker = true
       // The worker serves other callers too, so it does not end with this one.
-      return Effect.andThen(Effect.forkDetach(this.work()), Effect.onExit(restore(answer), leave))
+      return Effect.andThen(Effect.forkDetach(this.work(), inThisTurn), Effect.onExit(restore(answer), leave))
     })
   }
 
@@ -176,7 +178,7 @@ export class KeepAliveBatch {
     for (const call of ending) call.finalAttempts++
     const leases = calls.flatMap((call) => call.leases)
     const asked = Effect.suspend(() => ask(leases, Math.max(1, end - now()), this.overdue))
-    return Effect.map(Effect.forkChild(asked), (fiber) => {
+    return Effect.map(Effect.forkChild(asked, inThisTurn), (fiber) => {
       fiber.addObserver((exit) => {
         this.running--
         for (const call of ending) call.finalAttempts--

@@ -95,6 +95,7 @@ export { appendEntryOverheadBytes, appendOverheadBytes } from "./formats/Message
 export {
   checksumOf,
   digestOf,
+  isOfLaterRelease,
   sequenceOf,
   sessionOf,
   stamp,

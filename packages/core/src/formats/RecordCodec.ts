@@ -51,6 +51,11 @@ export const flawOfRecord = (record: Uint8Array): string | null => {
   return null
 }
 
+/** True for an intact record of a version or kind that only a later release knows. */
+export const isOfLaterRelease = (record: Uint8Array): boolean =>
+  record.length >= recordHeaderBytes && getU32(record, 0) === checksum(record) &&
+  (record[4]! > recordVersion || kindOf(record) > maxKind)
+
 /** The entry of a record without a flaw. It holds the record itself, not a copy. */
 export const entryAt = (record: Uint8Array): LogEntry => ({
   term: getU64(record, 8) as Term,

@@ -25,6 +25,10 @@ export const newerFormat = (what: string, found: number, known: number): Storage
       `${what} has format ${found}, but this version of distkv reads formats up to ${known}: use the newer version`
   })
 
+/** The error for an intact log entry that a newer version of distkv has written. */
+export const newerEntry = (index: number, flaw: string): StorageFailed =>
+  new StorageFailed({ message: `the log's entry ${index} is of a newer distkv (${flaw}): use the newer version` })
+
 /** Runs a read of LMDB, counts its wait for the disk, and turns its errors into `StorageFailed`. */
 export const reading = <A>(doing: string, read: () => A): A => {
   try {

@@ -1,5 +1,6 @@
 import type { LogEntry, LogIndex } from "@distkv/core"
 import { StorageFailed } from "@distkv/core"
+import { stamp } from "@distkv/core/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { encodeFrame } from "../../src/log/segments/Frame.ts"
 import { segmentHeadBytes } from "../../src/log/segments/Segment.ts"
@@ -37,6 +38,22 @@ const refusal = async (disk: PowerDisk): Promise<string> => {
   }
   return "it opened"
 }
+
+// fails-with: newer-entry-is-damage
+it.each([["version", 4], ["kind", 5]])(
+  "an entry of a later %s is neither damage nor a torn write",
+  async (what, at) => {
+    for (const laterFrames of [0, 1]) {
+      const disk = await filled(2)
+      const log = await open(disk)
+      const { index, record, term } = noOps(1, 3, 3)[0]!
+      await append(log, [stamp(Uint8Array.from(record).fill(200, at, at + 1), term, index)])
+      for (const entry of noOps(1, 4, 4).slice(0, laterFrames)) await append(log, [entry])
+      await log.close()
+      assert.match(await refusal(disk), new RegExp(`entry 3 .* ${what} 200 .* use the newer version$`))
+    }
+  }
+)
 
 describe("damaged segments", () => {
   it("are refused if any byte before the last frame has changed, and never read as a shorter log", async () => {

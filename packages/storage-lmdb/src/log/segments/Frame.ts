@@ -29,7 +29,9 @@
  */
 import type { HardState, Incarnation, LogEntry, LogId, LogIndex, NodeId, Term } from "@distkv/core"
 import { entryAt, flawOfRecord } from "@distkv/core"
+import { isOfLaterRelease } from "@distkv/core/internal"
 import { crc32 } from "node:zlib"
+import { newerEntry } from "../../io/Failure.ts"
 import { getU64, putU32, putU64 } from "../../io/U64.ts"
 
 /** Changes that become durable together. */
@@ -217,7 +219,8 @@ export const laterFrame = (
 
 /**
  * The entries of the frame that begins at `at`, or the reason why they are damaged. Only the indexes from `from` to
- * `to` (inclusive) are read and checked. The entries share the memory of `bytes`.
+ * `to` (inclusive) are read and checked. The entries share the memory of `bytes`. Throws `StorageFailed` for an entry of
+ * a later release, which must not be mistaken for damage or a torn write.
  */
 export const readEntries = (
   bytes: Buffer,
@@ -238,6 +241,7 @@ export const readEntries = (
       if (end > bytes.length) return `the record of index ${index} is cut short`
       const record = new Uint8Array(bytes.buffer, bytes.byteOffset + begin, length)
       const flaw = flawOfRecord(record)
+      if (flaw !== null && isOfLaterRelease(record)) throw newerEntry(index, flaw)
       if (flaw !== null) return `the record of index ${index}: ${flaw}`
       if (bytes.readUInt32LE(begin) !== bytes.readUInt32LE(row + 4)) {
         return `the record of index ${index} does not belong to its frame`

@@ -171,6 +171,18 @@ it("recover takes a named backup back in time, and only that name starts from it
   assert.isAbove((await next.set("a", "")).revision, revision)
 }, 120_000)
 
+it("recover says that replicas start without data if the cluster wrote no snapshot", async () => {
+  const { folder, start, url } = makeSite()
+  const secret = (await runCommand("secret")).text.split("\n")[0]!
+  await (await start("data", { backup: url, ephemeral: true, secret })).close()
+  // Only the first record stays, in which the cluster has claimed the bucket.
+  const records = join(folder, "bucket", "chain", "0".repeat(13))
+  for (const name of readdirSync(records).sort().slice(1)) rmSync(join(records, name))
+  const { isOk, text } = await runCommand("recover", url, "--force-new-cluster")
+  assert.isTrue(isOk, text)
+  assert.include(text, "wrote no snapshot")
+}, 120_000)
+
 it("an old copy of a directory serves while its bucket is missing, and not afterwards", async () => {
   const { folder, start, url } = makeSite()
   const run = async (name: string, writes: number): Promise<void> => {

@@ -92,11 +92,14 @@ export const verifyBucket = Effect.fnUntraced(function*({ json, url: given }: Ur
 export const declareBucketDead = Effect.fnUntraced(function*({ json, url: given }: UrlFlags) {
   const { chain, declareDead } = yield* connect(given)
   const { url } = chain.bucket
-  const { clusterId, moment, standing } = yield* Effect.mapError(declareDead(chain), asFailure)
+  const { base, clusterId, moment, standing } = yield* Effect.mapError(declareDead(chain), asFailure)
   if (json) return yield* printJson({ url, oldClusterId: clusterId, standing, revision: String(moment.revision) })
+  const outlook = base === null
+    ? `It wrote no snapshot to ${url}, so empty replicas now start without data`
+    : `Empty replicas now start from ${url}, as of ${timeText(moment.at)}`
   yield* printLine(
     standing === "dead"
-      ? `cluster ${clusterId} is declared dead. Empty replicas now start from ${url}, as of ${timeText(moment.at)}`
+      ? `cluster ${clusterId} is declared dead. ${outlook}`
       : `nothing was changed: the backup of cluster ${clusterId} ${standings[standing]}`
   )
 })

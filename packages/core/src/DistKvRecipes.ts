@@ -152,7 +152,7 @@ export interface LiveMap<A> extends Live<LiveMapState<A>> {
 
 /** The calls of `DistKv` for locks, elections and live values. */
 export interface Recipes {
-  /** Waits for the lock, first come, first served, and holds it until the scope closes. */
+  /** Waits for the lock, in order unless it is overloaded, and holds it until the scope closes. */
   readonly lock: (name: string, options?: LockOptions) => Effect.Effect<Lock, LockError | LockTimeout, Scope.Scope>
   /** Takes the lock only if that needs no waiting. */
   readonly tryLock: (

@@ -165,7 +165,7 @@ export interface DistKv extends AsyncDisposable {
   readonly leases: Leases
   /** Grants a lease, and keeps it alive until it is released. `signal` ends only the wait for it. */
   readonly lease: (lease: GrantOptions, options?: Keys.CallOptions) => Promise<HeldLease>
-  /** Waits for the lock, first come, first served. `signal` ends only the wait. */
+  /** Waits for the lock, in order unless it is overloaded. `signal` ends only the wait. */
   readonly lock: (name: string, options?: Locks.LockOptions) => Promise<Locks.Lock>
   /** Takes the lock only if that needs no waiting; null otherwise. */
   readonly tryLock: (name: string, options?: Locks.TryLockOptions) => Promise<Locks.Lock | null>

@@ -6,7 +6,8 @@
  * Invariants:
  *
  * - The waiters of one store handle enter the queue in the order of their calls.
- * - Waiters stay here only while writes are slow and timeouts are frequent, since those of other processes pass them.
+ * - Holding back begins only while writes are slow and timeouts are frequent, since waiters of other processes pass
+ *   those that stay here. It ends when a waiter leaves after the timeouts have become rare.
  */
 import { Latch } from "effect"
 

@@ -219,8 +219,8 @@ export const laterFrame = (
 
 /**
  * The entries of the frame that begins at `at`, or the reason why they are damaged. Only the indexes from `from` to
- * `to` (inclusive) are read and checked. The entries share the memory of `bytes`. Throws `StorageFailed` for an entry of
- * a later release, which must not be mistaken for damage or a torn write.
+ * `to` (inclusive) are read and checked. The entries share the memory of `bytes`. Throws `StorageFailed` for an entry
+ * of a later release, which must not be mistaken for damage or a torn write.
  */
 export const readEntries = (
   bytes: Buffer,

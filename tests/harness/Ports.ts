@@ -2,8 +2,11 @@
 import { randomInt } from "node:crypto"
 import { createServer } from "node:net"
 
-/** Below the ports that the system gives to connections, so that none is taken while its program is down. */
-const range = [20_000, 32_000] as const
+/**
+ * Below the ports that the system gives to connections, and those that distkv's commands and the examples draw without
+ * a reservation. So none is taken while its program is down.
+ */
+const range = [14_000, 20_000] as const
 
 const drawn = new Set<number>()
 

@@ -2,7 +2,7 @@
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { assert, it, onTestFinished } from "vitest"
+import { assert, it, onTestFinished, vi } from "vitest"
 import { connect, DistKvError, open } from "../src/index.ts"
 import { forEachKind } from "./Kinds.ts"
 
@@ -24,8 +24,11 @@ forEachKind(
       // A client may try a refused call on a further connection, and the node counts each attempt.
       if (["disk", "thread"].includes(kind)) assert.strictEqual(overloaded, reasons.length)
       else assert.isAtLeast(overloaded, reasons.length)
-      const text = await kv.metrics({ format: "prometheus" })
-      assert.include(text, `distkv_overload_reasons_total{reason="limit"} ${overloaded}\n`)
+      // Such an attempt may still arrive between the two readings.
+      await vi.waitFor(async () => {
+        const line = `distkv_overload_reasons_total{reason="limit"} ${(await kv.metrics()).overloaded}\n`
+        assert.include(await kv.metrics({ format: "prometheus" }), line)
+      }, 30_000)
     }),
   undefined,
   { settings: { limits: { pendingWrites: 2 } } }

@@ -24,11 +24,13 @@ forEachKind(
       // A client may try a refused call on a further connection, and the node counts each attempt.
       if (["disk", "thread"].includes(kind)) assert.strictEqual(overloaded, reasons.length)
       else assert.isAtLeast(overloaded, reasons.length)
-      // Such an attempt may still arrive between the two readings.
-      await vi.waitFor(async () => {
-        const line = `distkv_overload_reasons_total{reason="limit"} ${(await kv.metrics()).overloaded}\n`
-        assert.include(await kv.metrics({ format: "prometheus" }), line)
-      }, 30_000)
+      const expectInText = async (count: typeof overloaded): Promise<void> => {
+        const text = await kv.metrics({ format: "prometheus" })
+        assert.include(text, `distkv_overload_reasons_total{reason="limit"} ${count}\n`)
+      }
+      // Over HTTP, the two readings are repeated, because such an attempt may still arrive between them.
+      if (kind === "HTTP") await vi.waitFor(async () => expectInText((await kv.metrics()).overloaded), 30_000)
+      else await expectInText(overloaded)
     }),
   undefined,
   { settings: { limits: { pendingWrites: 2 } } }

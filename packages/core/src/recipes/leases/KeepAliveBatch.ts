@@ -47,7 +47,7 @@ const toleranceMs = 100
 const attemptsPerCall = 4
 /** Beyond this number of running attempts, there is only one more at a time, which ends after `patience`. */
 const maxOverlap = 32
-/** A fork otherwise begins in the event loop's next turn. In a busy process, a few turns outlast a lease. */
+/** Starts a fork in this turn of the event loop, because in a busy process a few turns outlast a lease. */
 const inThisTurn = { startImmediately: true } as const
 
 /** The most leases in unanswered calls. Without a leader, each call stays until its deadline. */

@@ -13,6 +13,7 @@ import type { Duplex } from "node:stream"
 import { grantRights } from "../../access/ConnectionRights.ts"
 import { noCache, problemAnswer, writeAnswer } from "../protocol/Answer.ts"
 import { answerAndClose, answerBroken, closeIfSilent } from "../protocol/BrokenRequest.ts"
+import { Accepting } from "./Accepting.ts"
 import { Connections } from "./Connections.ts"
 import { type Exposure, flawOfExposure, hostOf, urlOf } from "./Exposure.ts"
 import { cutOff, isAnswering } from "./Pipelines.ts"
@@ -164,8 +165,9 @@ const admitting = (
     connections.layer(secure, plain)
     parse(secure)
   })
+  const accepting = new Accepting(begin)
   server.removeAllListeners("connection").on("connection", (socket: Socket) => {
-    if (connections.admit(socket, socket.remoteAddress ?? "")) begin(trackHandle(socket))
+    if (connections.admit(socket, socket.remoteAddress ?? "")) accepting.add(trackHandle(socket))
   })
   server.once("listening", () => trackHandle(server))
   return {

@@ -9,6 +9,8 @@ import type { Socket } from "node:net"
 
 /** The longest wait, for when other work keeps the turns long or the connections never stop. */
 const maxWaitMs = 1000
+/** Hundreds of TLS handshakes in one turn would hold up the heartbeats. */
+const begunPerTurn = 16
 
 const ignore = (): void => undefined
 
@@ -16,36 +18,48 @@ export class Accepting {
   readonly #begin: (socket: Socket) => void
   readonly #waiting: Array<Socket> = []
   #waitsSinceMs = 0
-  /** True from a connection until the end of a turn without one. */
-  #isBusy = false
+  /** Those whose wait is over. */
+  #due: Array<Socket> = []
+  #isScheduled = false
   #hasAccepted = false
 
   constructor(begin: (socket: Socket) => void) {
     this.#begin = begin
   }
 
-  /** Begins the connection at once, unless it follows another one directly. */
-  add(socket: Socket): void {
+  /**
+   * Takes a paused socket, so that its bytes wait in the kernel. It begins at once unless it follows another one
+   * directly. Without `mayWait`, it always does, and ends the wait of the others.
+   */
+  add(socket: Socket, mayWait: boolean): void {
     this.#hasAccepted = true
-    if (this.#isBusy) {
-      // A reset destroys the socket, and would end the process without a listener.
+    if (this.#isScheduled && mayWait) {
+      // An error destroys the socket, and would end the process without a listener.
       if (this.#waiting.push(socket.on("error", ignore)) === 1) this.#waitsSinceMs = performance.now()
       return
     }
-    this.#isBusy = true
-    setImmediate(this.#endTurn)
-    this.#begin(socket)
+    this.#endWait()
+    if (!this.#isScheduled) setImmediate(this.#endTurn)
+    this.#isScheduled = true
+    this.#resume(socket)
+  }
+
+  #endWait(): void {
+    if (this.#waiting.length > 0) this.#due = this.#due.concat(this.#waiting.splice(0))
+  }
+
+  #resume(socket: Socket): void {
+    if (socket.destroyed) return
+    this.#begin(socket.off("error", ignore))
+    socket.resume()
   }
 
   readonly #endTurn = (): void => {
-    this.#isBusy = this.#hasAccepted
+    if (!this.#hasAccepted || performance.now() >= this.#waitsSinceMs + maxWaitMs) this.#endWait()
+    const some = this.#due.splice(0, begunPerTurn)
+    this.#isScheduled = this.#hasAccepted || this.#due.length > 0
     this.#hasAccepted = false
-    if (this.#isBusy) setImmediate(this.#endTurn)
-    if (this.#isBusy && performance.now() < this.#waitsSinceMs + maxWaitMs) return
-    for (const socket of this.#waiting.splice(0)) {
-      // A client may have left meanwhile, and its socket would emit no further event.
-      if (socket.readable) this.#begin(socket.off("error", ignore))
-      else socket.destroy()
-    }
+    if (this.#isScheduled) setImmediate(this.#endTurn)
+    for (const socket of some) this.#resume(socket)
   }
 }

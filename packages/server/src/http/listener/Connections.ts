@@ -69,6 +69,11 @@ export class Connections {
     return true
   }
 
+  /** Nearer to a limit, connections must not wait unread: they would be refused or displaced because of each other. */
+  isFarFromLimits(client: string): boolean {
+    return 2 * this.size < this.#limit && 2 * (this.#byClient.get(client) ?? 0) < this.#limitPerClient
+  }
+
   /** Notes the TLS socket on top of an admitted one. */
   layer(secure: Duplex, plain: Duplex): void {
     this.#below.set(secure, plain)

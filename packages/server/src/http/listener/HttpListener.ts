@@ -128,7 +128,8 @@ const newServer = (options: HttpListenerOptions): Server => {
     requireHostHeader: false
   })
   server.timeout = options.silenceTimeoutMs ?? 75_000
-  return server
+  // The HTTP server does not pass this option on to the TCP server that it extends.
+  return Object.assign(server, { pauseOnConnect: true })
 }
 
 /** Refused connections are logged at most this often, in milliseconds. */
@@ -167,7 +168,8 @@ const admitting = (
   })
   const accepting = new Accepting(begin)
   server.removeAllListeners("connection").on("connection", (socket: Socket) => {
-    if (connections.admit(socket, socket.remoteAddress ?? "")) accepting.add(trackHandle(socket))
+    const client = socket.remoteAddress ?? ""
+    if (connections.admit(socket, client)) accepting.add(trackHandle(socket), connections.isFarFromLimits(client))
   })
   server.once("listening", () => trackHandle(server))
   return {
@@ -245,7 +247,7 @@ const listen = Effect.fnUntraced(function*(options: HttpListenerOptions) {
   return HttpListener.of({ ...parts, ...bound, url, reload: tls?.reload(hostOf(url)) ?? Effect.void })
 })
 
-/** A listener without a port. It serves the connections that its server is given as the event `connection`. */
+/** A listener without a port. It serves the paused sockets that its server is given as the event `connection`. */
 export const listenWithoutPort: Effect.Effect<HttpListener["Service"], never, Scope.Scope> = Effect.gen(function*() {
   const [parts] = yield* prepare({}, null)
   // Node begins to track idle connections and time limits at this event.

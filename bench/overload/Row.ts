@@ -96,9 +96,17 @@ const playStage = async (
   }
 }
 
+/**
+ * The best rate so far may be that of two seconds in which a shared machine was twice as fast. Half of it would then
+ * be the whole capacity, and no backlog could drain. A rate below half of the best is not the machine's doing.
+ */
+const measureSustained = async (play: Play, load: Load, best: Speed): Promise<number> =>
+  Math.max(best.perSecond / 2, (await measure(play, load, play.plan.stageMs / 2)).perSecond)
+
 /** Four times the capacity for 2.5 s leaves more work than fits in a deadline, so that calls fail. */
-const playRetries = async (play: Play, load: Load, { perSecond }: Speed): Promise<{ readonly outcome: string }> => {
+const playRetries = async (play: Play, load: Load, best: Speed): Promise<{ readonly outcome: string }> => {
   const { callers } = play.deployment
+  const perSecond = await measureSustained(play, load, best)
   const offer = async (factor: number, ms: number): Promise<number> =>
     sum(await ask(callers, "offer", factor * perSecond / callers.length, ms), "pending")
   await ask(callers, "retry")
@@ -106,9 +114,9 @@ const playRetries = async (play: Play, load: Load, { perSecond }: Speed): Promis
   const [began, usual] = [performance.now(), Math.max(load.callers * callers.length, perSecond / 4)]
   let left = Infinity
   while (left > usual && performance.now() < began + limitMs) left = await offer(0.5, 1000)
-  const course = `the backlog went from ${whole(backlog)} to ${whole(left)} in ${
-    whole((performance.now() - began) / 1000)
-  } s`
+  const course = `at a capacity of ${whole(perSecond)}/s, the backlog went from ${whole(backlog)} to ${
+    whole(left)
+  } in ${whole((performance.now() - began) / 1000)} s`
   if (left > usual) play.failIfPromised(`retries keep the overload alive: ${course}`)
   return { outcome: `retries: ${course}; errors: ${formatErrors((await settle(play)).errors)}` }
 }

@@ -2,6 +2,7 @@
 import { SimCluster } from "@distkv/simulator"
 import { followersOf, get, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
+import { Effect } from "effect"
 
 const electionTimeoutMs = 300
 
@@ -168,6 +169,23 @@ describe("partitions", () => {
     for (const { pending } of cluster.view.nodes.values()) {
       assert.deepStrictEqual(pending, { writes: 0, reads: 0, bytes: 0 })
     }
+  })
+
+  // fails-with: waits-for-each-index
+  it("a deposed leader sends all its replaced writes again at once, and in their order", () => {
+    const cluster = SimCluster.make({ nodes: 3 })
+    const leader = leaderOf(cluster)
+    cluster.isolate(leader)
+    const writes = Array.from({ length: 1000 }, (_, i) => cluster.fork(leader, set("k", `${i}`, { timeout: 60_000 })))
+    cluster.until("another leader", () => cluster.leaderServes() && cluster.leader() !== leader, 20 * electionTimeoutMs)
+    cluster.heal()
+    const countOpen = (): number => writes.filter((write) => write.pollUnsafe() === undefined).length
+    cluster.until("the first answer", () => countOpen() < writes.length, 20 * electionTimeoutMs)
+    cluster.run(electionTimeoutMs)
+    assert.strictEqual(countOpen(), 0)
+    const revisions = writes.map((write) => Effect.runSync(write.pollUnsafe()!).revision)
+    assert.deepStrictEqual(revisions, writes.map((_, i) => revisions[0]! + i))
+    cluster.converge()
   })
 
   // fails-with: closes-without-handing-over

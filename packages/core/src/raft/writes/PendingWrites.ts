@@ -2,7 +2,7 @@
  * The writes that wait on this node, in any role.
  *
  * A write is parked while no leader can take it. Then it is logged here, if this node leads, or forwarded. A logged
- * write succeeds when its entry is applied. If another term's entry takes its index, it is parked again. Losing
+ * write succeeds when its entry is applied. If an entry of a later term is applied first, it is parked again. Losing
  * leadership settles nothing, since the writes of a deposed leader are normally committed by its successor.
  *
  * A forwarded write in a session is settled by the leader's reply or by its entry, whichever comes first. It is parked
@@ -148,12 +148,31 @@ export class PendingWrites {
   /**
    * An entry of `term` was applied, so all surviving entries of earlier leaders are applied too. If a write in a
    * session went to an earlier leader and was not among them, it never takes effect, and is sent to the current leader.
+   * So is one that this node has logged in an earlier term, at `from` or later.
    */
-  private retryEarlier(term: Term): void {
+  private retryEarlier(term: Term, from: number): void {
     const later = this.parked
     this.parked = []
     for (const write of this.forwarded.all()) if (write.retryable && write.term < term) this.retry(write)
+    for (const write of this.takeLogged(from)) {
+      if (write.term < term) this.again(write)
+      else this.log(write, write.index, write.term)
+    }
     for (const write of later) this.parked.push(write)
+  }
+
+  /** Removes the logged writes at `from` or later, and returns them in the order of their terms and indexes. */
+  private takeLogged(from: number): ReadonlyArray<PendingWrite> {
+    const taken: Array<PendingWrite> = []
+    for (const [index, first] of this.logged) {
+      if (index < from) continue
+      this.logged.delete(index)
+      for (let write: PendingWrite | null = first; write !== null; write = write.displaced) {
+        if (write.phase === "Logged") taken.push(write)
+      }
+    }
+    for (const write of taken) write.displaced = null
+    return taken.sort((a, b) => a.term - b.term || a.index - b.index)
   }
 
   /**
@@ -173,17 +192,17 @@ export class PendingWrites {
   /** An entry was applied with `outcome`. */
   applied(entry: LogEntry, outcome: Outcome): void {
     const { index, term } = entry
-    const write = this.logged.get(index)
-    if (write !== undefined) {
-      this.logged.delete(index)
-      this.decide(write, index, term, outcome)
-    }
     for (const forwarded of this.forwarded.find(entry)) {
       if (forwarded.phase === "Forwarded" || forwarded.phase === "Parked") this.finish(forwarded, index, outcome)
     }
     if (term !== this.appliedTerm) {
       this.appliedTerm = term
-      this.retryEarlier(term)
+      this.retryEarlier(term, index)
+    }
+    const write = this.logged.get(index)
+    if (write !== undefined) {
+      this.logged.delete(index)
+      this.decide(write, index, term, outcome)
     }
     if (this.answered.size === 0) return
     const answered = this.answered.get(index)
@@ -224,7 +243,7 @@ export class PendingWrites {
       this.retry(write)
     }
     this.appliedTerm = term
-    this.retryEarlier(term)
+    this.retryEarlier(term, index + 1)
     for (const [at, first] of this.logged) {
       if (at > index) continue
       this.logged.delete(at)

@@ -262,14 +262,25 @@ describe("a leader", () => {
     assert.deepStrictEqual(kept.map((end) => end._tag), ["Applied"])
     assert.lengthOf(replaced, 0)
     harness.elapse(6000).deliver({ _tag: "SweepDue" })
-    // Its entry is not the committed one, so it is certain that nothing was written; of the other's place nobody knows.
+    // Its entry is not the committed one, so it is certain that nothing was written. No older entry can follow it.
     assert.deepStrictEqual(replaced.map((end) => end._tag === "Failed" && end.error._tag), ["DeadlineExceeded"])
-    assert.deepStrictEqual(lost.map((end) => end._tag === "Failed" && end.error._tag), ["OutcomeUnknown"])
+    assert.deepStrictEqual(lost.map((end) => end._tag === "Failed" && end.error._tag), ["DeadlineExceeded"])
     assert.deepStrictEqual([harness.node.writes.count, harness.node.writes.bytes, harness.node.writes.loggedCount], [
       0,
       0,
       0
     ])
+  })
+
+  it("does not know the outcome of a write whose entry is replaced by one that is not committed", () => {
+    const harness = new NodeHarness().lead([2])
+    harness.propose("kept")
+    const open = [harness.propose("replaced"), harness.propose("cut off")]
+    harness.persist().deliver(accepted({ from: 2, term: 3, index: 0 }))
+    harness.deliver(append({ from: 3, term: 3, previous: [2, 2], entries: [put(3, 3)], committed: 2 })).persist()
+    harness.elapse(6000).deliver({ _tag: "SweepDue" })
+    const errors = open.flat().map((end) => end._tag === "Failed" && end.error._tag)
+    assert.deepStrictEqual(errors, ["OutcomeUnknown", "OutcomeUnknown"])
   })
 
   it("answers no second leader of its own term", () => {

@@ -148,29 +148,29 @@ export class PendingWrites {
   /**
    * An entry of `term` was applied, so all surviving entries of earlier leaders are applied too. If a write in a
    * session went to an earlier leader and was not among them, it never takes effect, and is sent to the current leader.
-   * So is one that this node has logged in an earlier term, at `from` or later.
+   * So is one that this node has logged in an earlier term, unless its index is below `from`, and so in a snapshot.
    */
   private retryEarlier(term: Term, from: number): void {
     const later = this.parked
     this.parked = []
     for (const write of this.forwarded.all()) if (write.retryable && write.term < term) this.retry(write)
-    for (const write of this.takeLogged(from)) {
-      if (write.term < term) this.again(write)
+    for (const write of this.takeLogged()) {
+      if (write.index < from) this.askAfter(write)
+      else if (write.term < term) this.again(write)
       else this.log(write, write.index, write.term)
     }
     for (const write of later) this.parked.push(write)
   }
 
-  /** Removes the logged writes at `from` or later, and returns them in the order of their terms and indexes. */
-  private takeLogged(from: number): ReadonlyArray<PendingWrite> {
+  /** Removes all logged writes, and returns them in the order of their terms and indexes. */
+  private takeLogged(): ReadonlyArray<PendingWrite> {
     const taken: Array<PendingWrite> = []
-    for (const [index, first] of this.logged) {
-      if (index < from) continue
-      this.logged.delete(index)
+    for (const first of this.logged.values()) {
       for (let write: PendingWrite | null = first; write !== null; write = write.displaced) {
         if (write.phase === "Logged") taken.push(write)
       }
     }
+    this.logged.clear()
     for (const write of taken) write.displaced = null
     return taken.sort((a, b) => a.term - b.term || a.index - b.index)
   }
@@ -244,16 +244,6 @@ export class PendingWrites {
     }
     this.appliedTerm = term
     this.retryEarlier(term, index + 1)
-    for (const [at, first] of this.logged) {
-      if (at > index) continue
-      this.logged.delete(at)
-      for (let write: PendingWrite | null = first; write !== null;) {
-        const { displaced }: PendingWrite = write
-        write.displaced = null
-        if (write.phase === "Logged") this.askAfter(write)
-        write = displaced
-      }
-    }
     for (const [at, writes] of this.answered) {
       if (at > index) continue
       this.answered.delete(at)

@@ -4,6 +4,7 @@
  * Node accepts one connection in each turn of the event loop. If each were served at once, a flood of costly calls
  * would wait in the kernel, where no deadline runs and nothing is shed, and would be served minutes later. While new
  * connections wait here, turns get short, so the kernel's queue empties and its calls reach the node together.
+ * From half of a limit on connections, none waits (`Connections.isFarFromLimits`).
  */
 import type { Socket } from "node:net"
 

@@ -3,6 +3,7 @@ import { SimCluster } from "@distkv/simulator"
 import { followersOf, get, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
+import { DistKv } from "../../src/DistKv.ts"
 
 const electionTimeoutMs = 300
 
@@ -183,6 +184,35 @@ describe("partitions", () => {
     cluster.until("the first answer", () => countOpen() < writes.length, 20 * electionTimeoutMs)
     cluster.run(electionTimeoutMs)
     assert.strictEqual(countOpen(), 0)
+    const revisions = writes.map((write) => Effect.runSync(write.pollUnsafe()!).revision)
+    assert.deepStrictEqual(revisions, writes.map((_, i) => revisions[0]! + i))
+    cluster.converge()
+  })
+
+  // fails-with: repeats-later-writes-first
+  it("a deposed leader repeats the writes that a snapshot covers before the later ones", () => {
+    const cluster = SimCluster.make({ nodes: 3, settings: { limits: { logEntries: 1 }, checkpointInterval: 60 } })
+    const leader = leaderOf(cluster)
+    const { session } = cluster.call(leader, DistKv.use((kv) => kv.openSession()))
+    cluster.isolate(leader)
+    const writes = Array.from(
+      { length: 100 },
+      (_, i) =>
+        cluster.fork(leader, set("k", `${i}`, { timeout: 60_000, idempotencyKey: { session, sequence: i + 1 } }))
+    )
+    cluster.until("another leader", () => cluster.leaderServes() && cluster.leader() !== leader, 20 * electionTimeoutMs)
+    // The successor's snapshot covers the indexes of about twenty of the writes.
+    for (let i = 0; i < 20; i++) cluster.call(cluster.leader()!, set("other", "v"))
+    cluster.run(3 * electionTimeoutMs)
+    cluster.call(cluster.leader()!, set("other", "w"))
+    cluster.run(electionTimeoutMs)
+    cluster.heal()
+    cluster.until(
+      "all answers",
+      () => writes.every((write) => write.pollUnsafe() !== undefined),
+      20 * electionTimeoutMs
+    )
+    assert.isOk(cluster.node(leader).disk.state.installed)
     const revisions = writes.map((write) => Effect.runSync(write.pollUnsafe()!).revision)
     assert.deepStrictEqual(revisions, writes.map((_, i) => revisions[0]! + i))
     cluster.converge()

@@ -81,6 +81,20 @@ describe.each(Object.entries(changes))("if each leader %s", (_, change) => {
   )
 })
 
+it("a leader that no follower answers ends no lease, even if its successor commits what it has logged", () => {
+  const cluster = start()
+  grant(cluster, 1, 2 * T)
+  for (let terms = 0; terms < 20; terms++) {
+    const leader = cluster.leader()!
+    for (const id of cluster.ids) if (id !== leader) cluster.network.cut(id, leader)
+    for (; cluster.leader() === leader; cluster.run(T / 10)) cluster.fork(leader, set("k", "v"))
+    awaitLeader(cluster)
+    cluster.heal()
+  }
+  assert.isFalse(hasEnded(cluster, 1))
+  cluster.until("the end of the lease (I261)", () => hasEnded(cluster, 1), 3 * T)
+})
+
 // fails-with: keeps-the-mark-of-a-renewed-lease
 it("a later leader gives a lease its whole time if a keep-alive has followed its mark (I39)", () => {
   const cluster = start()

@@ -1,8 +1,9 @@
 /**
  * I261: a lease that no keep-alive reaches ends within about two ttls of time with a leader, whoever that is.
  *
- * Only time in which a leader has provably worked counts: the short gaps between its entries that were committed. Each
- * term gets a little of it free, for the heartbeats that begin and end the count.
+ * Only time in which a leader has provably worked counts: the short gaps between the entries that it has committed.
+ * Those that a successor commits prove no quorum, and without one no lease may end. Each term gets a little time free,
+ * for the heartbeats that begin and end the count.
  */
 import { levelOf } from "@distkv/core/internal/simulator"
 import type { GlobalView } from "../GlobalView.ts"
@@ -60,6 +61,7 @@ export const abandonedLeases = (view: GlobalView): Invariant => {
       const workedMs = workedAt?.get(entry.index)
       if (workedMs === undefined) return
       workedAt!.delete(entry.index)
+      if (entry.term !== term) return
       if (entry.term !== served.term) Object.assign(served, { before: served.before + served.ms, term: entry.term })
       served.ms = Math.max(0, workedMs - timeouts.free * ledger.electionTimeoutMs)
       for (const { id, ttl } of machine.leases.values()) check(id, ttl, served.before + served.ms)

@@ -99,7 +99,7 @@ export const hold = Effect.fnUntraced(function*(
   const ended = yield* Deferred.make<End>()
   const overdue = (limit: () => number) => Effect.andThen(sleepUntil(limit), Effect.fail<End>("overdue"))
   const skips = yield* findTimeSkips
-  const entered = yield* enterWithGrant(queues, claim, ttl, deadline, scope)
+  const entered = yield* queues.pacing.count(enterWithGrant(queues, claim, ttl, deadline, scope))
   const lease = entered?.lease ?? (yield* Scope.provide(grantLease(kv, ttl, deadline), scope))
   const loss = Effect.flatMap(Deferred.await(ended), (end) => toLockLost(claim, lease, end))
   if (skips !== null) {

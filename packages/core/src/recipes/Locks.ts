@@ -1,6 +1,6 @@
 /** `lock`, `tryLock` and `withLock`. */
 import { Effect, Exit, type Latch, Option, Scope } from "effect"
-import type { InvalidRequest } from "../DistKvError.ts"
+import type { DeadlineExceeded, InvalidRequest } from "../DistKvError.ts"
 import type { LockOptions, Recipes } from "../DistKvRecipes.ts"
 import { checkOptions, checkTerms, type Terms } from "./Arguments.ts"
 import { admitBody, runBody } from "./Body.ts"
@@ -13,11 +13,22 @@ import { findWaitLeft } from "./waiting/WaitJitter.ts"
 const tryNames = ["ttl", "permits", "timeout"]
 const lockNames = [...tryNames, "wait"]
 
-const checkLockOptions = (
+/** Checks the options, and waits if a flood is being paced. The limits that it returns are those that are left. */
+const admit = (
+  { pacing }: Queues,
   options: LockOptions | undefined,
   names: ReadonlyArray<string>
-): Effect.Effect<Terms, InvalidRequest> =>
-  Effect.suspend(() => Effect.flatMap(checkOptions(options, names), () => checkTerms(options)))
+): Effect.Effect<Terms, InvalidRequest | DeadlineExceeded> =>
+  Effect.suspend(() => Effect.flatMap(checkOptions(options, names), () => checkTerms(options))).pipe(
+    Effect.flatMap((terms) =>
+      pacing.isPacing
+        ? Effect.map(
+          pacing.awaitTurn(terms.timeout),
+          (ms) => ({ ...terms, timeout: Math.max(1, Math.ceil(terms.timeout - ms)), wait: findWaitLeft(ms, terms) })
+        )
+        : Effect.succeed(terms)
+    )
+  )
 
 /** The waiters of an overloaded lock may first have to queue in this process (`waiting/LocalWaiters.ts`). */
 const holdInTurn: typeof hold = (queues, claim, terms, scope) => {
@@ -49,7 +60,7 @@ export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "w
     take: (claim: Claim, terms: Terms) => Effect.Effect<A, E, R>
   ) =>
     Effect.flatMap(
-      checkLockOptions(options, lockNames),
+      admit(queues, options, lockNames),
       (terms) => Effect.flatMap(claimLock(name, terms.permits), (claim) => take(claim, terms))
     )
   return {
@@ -74,7 +85,7 @@ export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "w
           ))
       ),
     tryLock: Effect.fnUntraced(function*(name, options) {
-      const terms = yield* checkLockOptions(options, tryNames)
+      const terms = yield* admit(queues, options, tryNames)
       const claim = yield* claimLock(name, terms.permits)
       const deadline = (yield* now) + terms.timeout
       // Without this read, failing attempts would cost commits, and their entries could keep a free lock from everyone.

@@ -10,6 +10,7 @@ import { findPosition, holderCount, keyFor, permitsText, type Queued, toContende
 import { type QueueView, whenRemoved } from "./Follow.ts"
 import { describeHolder, holderSuffix } from "./Holder.ts"
 import { now, pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
+import { EntryPacing } from "./waiting/EntryPacing.ts"
 import { LocalWaiters } from "./waiting/LocalWaiters.ts"
 import { QueueWatches } from "./waiting/QueueWatches.ts"
 import { drawJitterMs } from "./waiting/WaitJitter.ts"
@@ -67,6 +68,7 @@ export const entryGone = (name: QueueName): LockLost => lockLost(name, "its leas
 export class Queues {
   readonly kv: Store
   readonly localWaiters: LocalWaiters = new LocalWaiters()
+  readonly pacing: EntryPacing = new EntryPacing()
   private readonly watches: QueueWatches
   /** The number of waiters in this process, by prefix. */
   private readonly waiting = new Map<string, number>()

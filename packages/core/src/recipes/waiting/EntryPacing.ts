@@ -5,7 +5,7 @@
  *
  * Invariant: locks begin in the order of their calls.
  */
-import { Effect } from "effect"
+import { Deferred, Effect } from "effect"
 import { DeadlineExceeded } from "../../DistKvError.ts"
 import { now } from "../Store.ts"
 
@@ -25,7 +25,7 @@ const tooLate = Effect.fail(
 interface Waiter {
   readonly since: number
   readonly timeoutMs: number
-  readonly resume: (result: Effect.Effect<number, DeadlineExceeded>) => void
+  readonly turn: Deferred.Deferred<void, DeadlineExceeded>
 }
 
 export class EntryPacing {
@@ -47,19 +47,20 @@ export class EntryPacing {
 
   /** Returns the milliseconds that the contender has waited. */
   awaitTurn(timeoutMs: number): Effect.Effect<number, DeadlineExceeded> {
-    return Effect.flatMap(
-      Effect.zip(now, Effect.context<never>()),
-      ([since, context]) =>
-        Effect.callback<number, DeadlineExceeded>((resume) => {
-          const waiter = { since, timeoutMs, resume }
-          this.#waiting.add(waiter)
-          if (!this.#isSweeping) {
-            this.#isSweeping = true
-            // The sweeps serve other callers too, so they do not end with this one.
-            Effect.runForkWith(context)(this.#sweepEachTurn())
-          }
-          return Effect.sync(() => this.#waiting.delete(waiter))
-        })
+    // An interruption must not come between setting `isSweeping` and the fork.
+    return Effect.uninterruptibleMask((restore) =>
+      Effect.flatMap(now, (since) => {
+        const waiter: Waiter = { since, timeoutMs, turn: Deferred.makeUnsafe() }
+        this.#waiting.add(waiter)
+        const waited = restore(Deferred.await(waiter.turn)).pipe(
+          Effect.onInterrupt(() => Effect.sync(() => this.#waiting.delete(waiter))),
+          Effect.andThen(Effect.map(now, (at) => at - since))
+        )
+        if (this.#isSweeping) return waited
+        this.#isSweeping = true
+        // The sweeps serve other callers too, so they do not end with this one.
+        return Effect.andThen(Effect.forkDetach(this.#sweepEachTurn(), { startImmediately: true }), waited)
+      })
     )
   }
 
@@ -78,7 +79,7 @@ export class EntryPacing {
       const isOverdue = at - waiter.since > maxWaitShare * waiter.timeoutMs
       if (!isOverdue && room-- <= 0) continue
       this.#waiting.delete(waiter)
-      waiter.resume(isOverdue ? tooLate : Effect.map(now, (resumedAt) => resumedAt - waiter.since))
+      Deferred.doneUnsafe(waiter.turn, isOverdue ? tooLate : Effect.void)
     }
   }
 }

@@ -89,7 +89,7 @@ export const locksOver = (queues: Queues): Pick<Recipes, "lock" | "tryLock" | "w
       const claim = yield* claimLock(name, terms.permits)
       const deadline = (yield* now) + terms.timeout
       // Without this read, failing attempts would cost commits, and their entries could keep a free lock from everyone.
-      const { queue } = yield* queues.read(claim.prefix, claim.permits === 1, terms.timeout)
+      const { queue } = yield* queues.pacing.count(queues.read(claim.prefix, claim.permits === 1, terms.timeout))
       if (queue.length >= claim.permits || queue.some((other) => queue.length >= readPermits(other))) {
         return Option.none()
       }

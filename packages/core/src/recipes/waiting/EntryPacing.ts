@@ -1,17 +1,23 @@
 /**
- * Begins only a few locks in each turn of the event loop, once a store handle has many under way. In a process that is
- * short of CPU time, a flood would otherwise make turns of seconds, and the renewals of held locks would come too late.
- * An idle process has short turns, so a slow disk or link holds no lock back.
+ * Limits how many locks a store handle begins in one turn of the event loop, once many are under way and their answers
+ * come late. In a process that is short of CPU time, a flood would otherwise make turns of seconds, and the renewals of
+ * held locks would come too late.
  *
- * Invariant: locks begin in the order of their calls.
+ * Invariants:
+ *
+ * - Locks begin in the order of their calls.
+ * - A single burst is not paced, since its calls precede its late answers.
+ * - Each turn begins some locks. An idle process has short turns, so a slow disk or link holds none back.
  */
-import { Deferred, Effect } from "effect"
+import { Cause, type Clock, Deferred, Effect } from "effect"
 import { DeadlineExceeded } from "../../DistKvError.ts"
+import { monotonicMs } from "../../domain/Milliseconds.ts"
 import { now } from "../Store.ts"
 
-/** So many contenders may be entering their queues before further ones are paced. */
-const maxUnpaced = 1000
-const perTurn = 64
+const maxUnderWay = 1000
+const lateMs = 500
+/** A turn begins at least so many locks, and further ones for so long. Their answers take several times as long. */
+const portion = { least: 64, ms: 25 }
 /** A contender fails once it has waited for this share of its timeout. It needs the rest to enter. */
 const maxWaitShare = 3 / 4
 
@@ -28,21 +34,30 @@ interface Waiter {
   readonly turn: Deferred.Deferred<void, DeadlineExceeded>
 }
 
+const logDefect = (defect: unknown): Effect.Effect<void> =>
+  Effect.logError("the caller of a lock has thrown", Cause.die(defect))
+
 export class EntryPacing {
   readonly #waiting = new Set<Waiter>()
-  #entering = 0
+  #underWay = 0
+  #isLate = false
   #isSweeping = false
-  readonly #begin = Effect.sync(() => this.#entering++)
-  readonly #end = Effect.sync(() => this.#entering--)
 
   /** True if a new contender must call `awaitTurn` first. */
   get isPacing(): boolean {
-    return this.#waiting.size > 0 || this.#entering >= maxUnpaced
+    return this.#waiting.size > 0 || (this.#isLate && this.#underWay >= maxUnderWay)
   }
 
-  /** Counts a contender while it enters its queue. */
-  count<A, E>(enter: Effect.Effect<A, E>): Effect.Effect<A, E> {
-    return Effect.acquireUseRelease(this.#begin, () => enter, () => this.#end)
+  /** Counts and times a call with which a contender reads or enters its queue. */
+  count<A, E>(call: Effect.Effect<A, E>): Effect.Effect<A, E> {
+    return Effect.acquireUseRelease(
+      Effect.map(now, (at) => {
+        this.#underWay++
+        return at
+      }),
+      () => call,
+      (since) => Effect.map(now, (at) => this.#isLate = --this.#underWay > 0 && at - since >= lateMs)
+    )
   }
 
   /** Returns the milliseconds that the contender has waited. */
@@ -65,21 +80,27 @@ export class EntryPacing {
   }
 
   #sweepEachTurn(): Effect.Effect<void> {
-    return Effect.flatMap(Effect.andThen(Effect.yieldNow, now), (at) => {
-      this.#sweep(at)
-      this.#isSweeping = this.#waiting.size > 0
-      return this.#isSweeping ? this.#sweepEachTurn() : Effect.void
-    })
+    return Effect.yieldNow.pipe(
+      Effect.andThen(Effect.clockWith((clock) => Effect.sync(() => this.#sweep(clock)))),
+      // Callers go on inside the sweep, and so do their callbacks.
+      Effect.catchDefect(logDefect),
+      Effect.flatMap(() => {
+        this.#isSweeping = this.#waiting.size > 0
+        return this.#isSweeping ? this.#sweepEachTurn() : Effect.void
+      })
+    )
   }
 
-  /** Timeouts differ, so it looks at all waiters. One that a failed caller adds meanwhile is not overdue. */
-  #sweep(at: number): void {
-    let room = perTurn
+  /** Timeouts differ, so it looks at all waiters. */
+  #sweep(clock: Clock.Clock): void {
+    const at = monotonicMs(clock)
+    let [begun, hasRoom] = [0, true]
     for (const waiter of this.#waiting) {
       const isOverdue = at - waiter.since > maxWaitShare * waiter.timeoutMs
-      if (!isOverdue && room-- <= 0) continue
+      if (!isOverdue && !hasRoom) continue
       this.#waiting.delete(waiter)
       Deferred.doneUnsafe(waiter.turn, isOverdue ? tooLate : Effect.void)
+      if (!isOverdue) hasRoom = ++begun < portion.least || monotonicMs(clock) < at + portion.ms
     }
   }
 }

@@ -1,83 +1,115 @@
 /** A flood of locks in one process. The store refuses each for good, so that nothing is left to release. */
 import { StorageFull } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
-import { Clock, Effect, Fiber, Latch } from "effect"
-import { TestClock } from "effect/testing"
+import { Clock, Effect, Fiber, Latch, Logger } from "effect"
 import { locksOver } from "../../../src/recipes/Locks.ts"
 import { Queues } from "../../../src/recipes/Queues.ts"
-import { now, type Store } from "../../../src/recipes/Store.ts"
+import type { Store } from "../../../src/recipes/Store.ts"
 
-/** The store answers no txn until `answers` opens. Each lock takes `workMs` of the process's time as it begins. */
-const makeProcess = Effect.fnUntraced(function*(workMs: number = 0) {
-  const answers = Latch.makeUnsafe()
-  yield* Effect.addFinalizer(() => answers.open)
+type Kind = "withLock" | "tryLock"
+
+/** Each lock takes `workMs` of the process's time as it begins. The store answers only when a latch opens. */
+const makeProcess = Effect.fnUntraced(function*(kind: Kind, workMs: number = 1) {
+  const [firstAnswer, answers] = [Latch.makeUnsafe(), Latch.makeUnsafe()]
+  yield* Effect.addFinalizer(() => Effect.andThen(firstAnswer.open, answers.open))
   const began: Array<{ readonly name: number; readonly deadline: number }> = []
-  const clock = yield* TestClock.testClockWith(Effect.succeed)
-  let workedMs = 0
-  const monotonicTimeNanosUnsafe = (): bigint => BigInt(workedMs) * 1_000_000n
-  const txn = (body: unknown, { timeout }: { readonly timeout: number }) =>
-    Effect.flatMap(now, (at) => {
-      began.push({ name: Number(/lock\/(\d+)/.exec(JSON.stringify(body))![1]), deadline: at + timeout })
-      workedMs += workMs
-      return Effect.andThen(answers.await, new StorageFull({ message: "full" }))
-    })
-  const list = () => Effect.succeed({ entries: [], revision: 1, more: false })
-  const locks = locksOver(new Queues({ txn, list, stopped: Effect.never } as unknown as Store))
   const calledAt: Array<number> = []
-  const start = (kind: "withLock" | "tryLock", timeout: number) => {
-    const name = String(calledAt.push(workedMs) - 1)
+  let at = 0
+  const clock = { ...yield* Clock.Clock, monotonicTimeNanosUnsafe: (): bigint => BigInt(at * 1e6) }
+  const serve = (request: unknown, timeout: number) =>
+    Effect.suspend(() => {
+      const count = began.push({
+        name: Number(/lock\/(\d+)/.exec(JSON.stringify(request))![1]),
+        deadline: at + timeout
+      })
+      at += workMs
+      return Effect.andThen((count === 1 ? firstAnswer : answers).await, new StorageFull({ message: "full" }))
+    })
+  const txn = (body: unknown, { timeout }: { readonly timeout: number }) => serve(body, timeout)
+  const list = (range: { readonly timeout: number }) => serve(range, range.timeout)
+  const locks = locksOver(new Queues({ txn, list, stopped: Effect.never } as unknown as Store))
+  const start = (timeout: number) => {
+    const name = String(calledAt.push(at) - 1)
     const call: Effect.Effect<unknown, { readonly _tag: string }> = kind === "withLock"
       ? locks.withLock(name, { timeout })(Effect.void)
       : Effect.scoped(locks.tryLock(name, { timeout }))
-    return Effect.zipWith(Effect.flip(call), now, ({ _tag }, at) => ({ tag: _tag, at })).pipe(
-      Effect.provideService(Clock.Clock, { ...clock, monotonicTimeNanosUnsafe }),
+    return Effect.map(Effect.flip(call), ({ _tag }) => ({ tag: _tag, at })).pipe(
+      Effect.provideService(Clock.Clock, clock),
       Effect.forkChild({ startImmediately: true })
     )
   }
-  const flood = (length: number, timeout: number = 5000, kind: "withLock" | "tryLock" = "withLock") =>
-    Effect.forEach(Array.from({ length }), () => start(kind, timeout))
+  const flood = (length: number, timeout: number = 5000) => Effect.forEach(Array.from({ length }), () => start(timeout))
   /** Returns how many locks began in each turn. */
   const runTurns = (length: number) =>
     Effect.forEach(Array.from({ length }), () => {
       const before = began.length
       return Effect.map(Effect.yieldNow, () => began.length - before)
     })
-  return { answers, began, calledAt, flood, runTurns }
+  const answerLate = Effect.andThen(Effect.sync(() => at += 500), Effect.andThen(firstAnswer.open, runTurns(2)))
+  return { answerLate, answers, began, calledAt, flood, runTurns }
 })
 
-// fails-with: flood-of-locks-begins-in-one-turn, new-lock-passes-the-paced
+// fails-with: flood-of-locks-begins-in-one-turn, new-lock-passes-the-paced, burst-of-locks-is-paced
 it.effect.each(["withLock", "tryLock"] as const)(
-  "%s begins a burst at once, and a flood in portions and in order, although the store does not answer",
+  "%s begins a burst at once, and after a late answer further locks in portions and in order",
   (kind) =>
     Effect.gen(function*() {
-      const { answers, began, flood, runTurns } = yield* makeProcess()
-      const calls = yield* flood(1200, 5000, kind)
-      assert.lengthOf(began, 1000)
+      const { answerLate, answers, began, flood, runTurns } = yield* makeProcess(kind)
+      const calls = yield* flood(3000)
+      assert.lengthOf(began, 3000)
+      yield* answerLate
+      calls.push(...yield* flood(300))
       assert.deepStrictEqual(yield* runTurns(2), [64, 64])
       answers.openUnsafe()
-      yield* Fiber.await(calls[1127]!)
-      calls.push(...yield* flood(1, 5000, kind))
+      yield* Fiber.await(calls[2999]!)
+      assert.isBelow(began.length, 3300)
+      calls.push(...yield* flood(1))
       yield* Fiber.joinAll(calls)
       assert.deepStrictEqual(began.map(({ name }) => name), calls.map((_, i) => i))
       // The flood is over, so nothing waits any more.
-      yield* flood(1, 5000, kind)
-      assert.lengthOf(began, 1202)
+      yield* flood(1)
+      assert.lengthOf(began, 3302)
     })
 )
+
+// fails-with: fast-process-begins-few-locks
+it.effect("a fast process begins more locks in a turn", () =>
+  Effect.gen(function*() {
+    const { answerLate, flood, runTurns } = yield* makeProcess("withLock", 0.125)
+    yield* Effect.andThen(flood(1001), answerLate)
+    yield* flood(450)
+    assert.strictEqual(Math.max(...yield* runTurns(3)), 200)
+  }))
 
 // fails-with: paced-locks-never-fail, pacing-prolongs-the-timeout
 it.effect("paced locks keep their deadlines, also behind others with more time, and interrupted ones leave", () =>
   Effect.gen(function*() {
-    const { answers, began, calledAt, flood, runTurns } = yield* makeProcess(1)
-    const burst = yield* flood(1000)
-    const [patient, interrupted, hurried] = [yield* flood(2000, 60_000), yield* flood(1), yield* flood(1, 1000)]
+    const { answerLate, began, calledAt, flood, runTurns } = yield* makeProcess("withLock")
+    yield* Effect.andThen(flood(1001), answerLate)
+    yield* flood(2000, 60_000)
+    const [interrupted, hurried] = [yield* flood(1), yield* flood(1, 1000)]
     yield* Fiber.interruptAll(interrupted)
     yield* runTurns(40)
+    assert.lengthOf(began, 3001)
     const { at, tag } = yield* Fiber.join(hurried[0]!)
     assert.strictEqual(tag, "DeadlineExceeded")
     assert.isAtMost(at, calledAt.at(-1)! + 1000)
-    assert.lengthOf(began, 3000)
-    assert.strictEqual(began.at(-1)!.deadline, calledAt[2999]! + 60_000)
-    answers.openUnsafe()
-    yield* Fiber.joinAll([...burst, ...patient])
+    assert.strictEqual(began.at(-1)!.deadline, calledAt[3000]! + 60_000)
   }))
+
+// fails-with: throwing-caller-ends-the-pacing
+it.effect("a caller whose callback throws is logged, and holds up no other lock", () => {
+  const logs: Array<unknown> = []
+  return Effect.gen(function*() {
+    const { answerLate, began, flood, runTurns } = yield* makeProcess("withLock")
+    yield* Effect.andThen(flood(1001), answerLate)
+    yield* flood(70)
+    const [hurried] = yield* flood(1, 1)
+    hurried!.addObserver(() => {
+      throw new Error("a bug")
+    })
+    yield* flood(70)
+    yield* runTurns(10)
+    assert.deepStrictEqual([began.length, logs], [1141, [["the caller of a lock has thrown"]]])
+  }).pipe(Effect.provideService(Logger.CurrentLoggers, new Set([Logger.make(({ message }) => logs.push(message))])))
+})

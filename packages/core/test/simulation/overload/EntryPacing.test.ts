@@ -72,6 +72,18 @@ it.effect.each(["withLock", "tryLock"] as const)(
     })
 )
 
+// fails-with: late-answers-are-never-forgotten
+it.effect("a burst is not paced once all late locks have ended", () =>
+  Effect.gen(function*() {
+    const { answerLate, answers, began, flood } = yield* makeProcess("withLock")
+    const calls = yield* flood(1001)
+    yield* Effect.andThen(answerLate, answers.open)
+    yield* Effect.andThen(Fiber.joinAll(calls), answers.close)
+    const before = began.length
+    yield* flood(3000)
+    assert.strictEqual(began.length - before, 3000)
+  }))
+
 // fails-with: fast-process-begins-few-locks
 it.effect("a fast process begins more locks in a turn", () =>
   Effect.gen(function*() {

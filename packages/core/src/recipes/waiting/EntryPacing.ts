@@ -6,7 +6,7 @@
  * Invariants:
  *
  * - Locks begin in the order of their calls.
- * - A single burst is not paced, since its calls precede its late answers.
+ * - Locks that are requested before the first late answer are not paced. So a single burst begins at once.
  * - Each turn begins some locks. An idle process has short turns, so a slow disk or link holds none back.
  */
 import { Cause, type Clock, Deferred, Effect } from "effect"
@@ -14,6 +14,7 @@ import { DeadlineExceeded } from "../../DistKvError.ts"
 import { monotonicMs } from "../../domain/Milliseconds.ts"
 import { now } from "../Store.ts"
 
+/** Pacing begins when so many contenders are entering their queues, and the last answer has taken `lateMs`. */
 const maxUnderWay = 1000
 const lateMs = 500
 /** A turn begins at least so many locks, and further ones for so long. Their answers take several times as long. */
@@ -21,7 +22,7 @@ const portion = { least: 64, ms: 25 }
 /** A contender fails once it has waited for this share of its timeout. It needs the rest to enter. */
 const maxWaitShare = 3 / 4
 
-/** A flood gets thousands of these, so there is only one. */
+/** The failure of a contender that has waited too long. A flood gets thousands, so they share one. */
 const tooLate = Effect.fail(
   new DeadlineExceeded({
     message: "this process asks for locks faster than it can take them; take fewer at once, or give it more CPU time"

@@ -1,4 +1,5 @@
 /** A refusal has its reason in the error and in the metrics, on every kind of store. */
+import { setMaxListeners } from "node:events"
 import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
@@ -34,6 +35,31 @@ forEachKind(
     }),
   undefined,
   { settings: { limits: { pendingWrites: 2 } } }
+)
+
+const blockEventLoop = (ms: number): void => void Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, ms)
+
+// fails-with: shed-locks-are-not-counted, shed-locks-have-no-reason
+forEachKind((store) =>
+  it("the locks that a busy process sheds are in its metrics", { timeout: 120_000 }, async () => {
+    const kv = store()
+    const [first, others] = [new AbortController(), new AbortController()]
+    setMaxListeners(0, others.signal)
+    // All this happens in one turn, so that no lock is answered. The first one ends late, as in a flood.
+    const flood = Array.from(
+      { length: 1100 },
+      (_, i) => kv.withLock(`flood-${i}`, () => {}, { signal: (i === 0 ? first : others).signal, timeout: "1m" })
+    )
+    blockEventLoop(600)
+    first.abort()
+    const excess = [kv.withLock("a", () => {}, { timeout: 10 }), kv.tryLock("b", { timeout: 10 })]
+    blockEventLoop(10)
+    others.abort()
+    const [ends] = await Promise.all([Promise.allSettled(excess), Promise.allSettled(flood)])
+    assert.deepStrictEqual(ends.map((end) => end.status === "rejected" && toReason(end.reason)), ["load", "load"])
+    assert.strictEqual((await kv.metrics()).overloadedBy?.load, 2)
+    assert.include(await kv.metrics({ format: "prometheus" }), `distkv_overload_reasons_total{reason="load"} 2\n`)
+  })
 )
 
 it("the writes that a client could not send are in its metrics", { timeout: 120_000 }, async () => {

@@ -2,11 +2,12 @@
 import type { NodeMetrics } from "@distkv/core/internal/contract"
 
 export class OwnRefusals {
-  /** Shed calls, and those that have waited in the client until their deadline. */
+  /** Shed calls and locks. */
   load = 0
+  /** Calls that have waited in the client until their deadline. */
   limit = 0
 
-  addTo(metrics: NodeMetrics): NodeMetrics {
+  addTo<Metrics extends NodeMetrics>(metrics: Metrics): Metrics {
     const { limit, load } = this
     const { overloaded, overloadedBy: by } = metrics
     return {

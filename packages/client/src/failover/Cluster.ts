@@ -1,11 +1,5 @@
 /** A cluster as one `Remote`: each call and stream goes to a node that can serve it. */
-import {
-  type IdempotencyKey,
-  InvalidRequest,
-  monotonicMs,
-  monotonicNow,
-  type NodeMetrics
-} from "@distkv/core/internal/contract"
+import { type IdempotencyKey, InvalidRequest, monotonicMs, monotonicNow } from "@distkv/core/internal/contract"
 import { Clock, Context, Effect, identity, Stream } from "effect"
 import type { Call } from "../calls/Call.ts"
 import { findKind, findLoadGroup, needsLeader, readKey, readsPast } from "../calls/Kinds.ts"
@@ -70,19 +64,6 @@ const runCall = <L extends Link & Probed, A, E>(
     toError
   )
 
-/** A node's metrics, together with the refusals that this client has made. `A` is the result of that call. */
-const runMetricsCall = <L extends Link & Probed, A, E>(
-  chooser: Chooser<L>,
-  call: Call,
-  kind: Kind,
-  timeoutMs: number,
-  toError: (failure: Failure) => E
-): Effect.Effect<A, E> =>
-  Effect.map(
-    runCall<L, NodeMetrics, E>(chooser, call, kind, timeoutMs, undefined, toError),
-    (metrics) => chooser.ownRefusals.addTo(metrics) as A
-  )
-
 /** Nodes of 0.2.0 refuse a number for these calls. */
 const runLeaseCall = <L extends Link & Probed, A>(
   chooser: Chooser<L>,
@@ -113,10 +94,10 @@ export const remoteOverChooser = <L extends Link & Probed>(
   const outage = new Outage()
   let writes = 0
   return {
+    ownRefusals: chooser.ownRefusals,
     call: (call, timeoutMs, toError) => {
       if (call.name === "join" && !mayJoin) return Effect.fail(toError(joinsElsewhere()))
       const kind = findKind(call)
-      if (call.name === "metrics") return runMetricsCall(chooser, call, kind as Kind, timeoutMs, toError)
       if (kind !== "numberable") return runCall(chooser, call, kind, timeoutMs, readKey(call), toError)
       if (call.name === "grantLease" || call.name === "revokeLease") {
         return Effect.mapError(runLeaseCall(chooser, call, timeoutMs), toError)

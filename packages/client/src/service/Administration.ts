@@ -3,6 +3,7 @@ import { defaultTimeoutMs, type DistKv } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
 import { callRows } from "../calls/Rows.ts"
 import { callChecked } from "./Checked.ts"
+import { askForMetrics } from "./NodeDetails.ts"
 import type { Remote } from "./Remote.ts"
 
 type Administration = Pick<DistKv["Service"], "status" | "metrics" | "join" | "members" | "transferLeadership">
@@ -15,7 +16,7 @@ export const makeAdministration = (remote: Remote): Administration => {
   )
   return {
     status,
-    metrics: remote.call({ name: "metrics", args: [], options: undefined }, defaultTimeoutMs, callRows.metrics.toError),
+    metrics: askForMetrics(remote),
     join: (address, options) => callChecked(remote, "join", [address], options),
     members: {
       list: Effect.map(status, ({ members }) => members),

@@ -1,6 +1,6 @@
 /** What a mounted dashboard needs of a node that runs elsewhere, and `DistKv` has no call for. */
 import { defaultTimeoutMs, type DistKv, type NodeMetrics, type Shutdown } from "@distkv/core/internal/contract"
-import type { Effect } from "effect"
+import { Effect } from "effect"
 import type { DetailsTopic, NodeDetails } from "../calls/Call.ts"
 import { callRows } from "../calls/Rows.ts"
 import type { Remote } from "./Remote.ts"
@@ -14,11 +14,14 @@ const registered = new WeakMap<DistKv["Service"]["metrics"], AskForDetails>()
 export const findRemoteDetails = (service: DistKv["Service"]): AskForDetails | undefined =>
   registered.get(service.metrics)
 
-export const withDetails = (service: DistKv["Service"], remote: Remote): DistKv["Service"] => {
-  registered.set(
-    service.metrics,
-    (topic) =>
-      remote.call({ name: "metrics", args: [topic], options: undefined }, defaultTimeoutMs, callRows.metrics.toError)
+/** A node's metrics, together with the refusals that this client has made. */
+export const askForMetrics = (remote: Remote, ...args: [topic?: DetailsTopic]): ReturnType<AskForDetails> =>
+  Effect.map(
+    remote.call({ name: "metrics", args, options: undefined }, defaultTimeoutMs, callRows.metrics.toError),
+    (metrics) => remote.ownRefusals.addTo(metrics)
   )
+
+export const withDetails = (service: DistKv["Service"], remote: Remote): DistKv["Service"] => {
+  registered.set(service.metrics, (topic) => askForMetrics(remote, topic))
   return service
 }

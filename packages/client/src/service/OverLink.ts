@@ -15,6 +15,7 @@ import { Clock, Effect, Stream } from "effect"
 import type { Call, CallResult } from "../calls/Call.ts"
 import { findKind, readKey } from "../calls/Kinds.ts"
 import type { Attempt, Failure, Link } from "../calls/Link.ts"
+import { OwnRefusals } from "../choice/OwnRefusals.ts"
 import { traceHeaders } from "../Tracing.ts"
 import type { Remote } from "./Remote.ts"
 import { makeService } from "./Service.ts"
@@ -69,6 +70,7 @@ const watchOnce = (link: Link, range: WatchRange, options: WatchOptions): Stream
   )
 
 const remoteOverLink = (link: Link): Remote => ({
+  ownRefusals: new OwnRefusals(),
   call: (call, timeoutMs, toError) =>
     Effect.callback<CallResult<typeof call.name>, ReturnType<typeof toError>>((resume) => {
       const attempt = new OnlyAttempt(call, timeoutMs, toError, resume)

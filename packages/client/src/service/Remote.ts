@@ -3,9 +3,11 @@ import type { EntriesOptions, Entry, WatchMessage, WatchOptions, WatchRange } fr
 import type { Effect, Stream } from "effect"
 import type { Call, CallResult } from "../calls/Call.ts"
 import type { Failure } from "../calls/Link.ts"
+import type { OwnRefusals } from "../choice/OwnRefusals.ts"
 
 /** All arguments have passed the client's checks. */
 export interface Remote {
+  readonly ownRefusals: OwnRefusals
   call<C extends Call, E>(
     call: C,
     timeoutMs: number,

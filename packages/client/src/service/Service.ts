@@ -1,5 +1,6 @@
 /** `DistKv` over remote nodes, with the same interface, checks and errors as an embedded node. */
 import {
+  addShedCounter,
   type DistKv,
   leaseOver,
   modifyOver,
@@ -24,7 +25,8 @@ const toStreamError = orCompacted(asReadError)
 export const makeService = (remote: Remote, clock: Clock.Clock, stopped: Service["stopped"]): Service => {
   const calls = { ...makeReads(remote), ...makeWrites(remote), ...makeSessionCalls(remote) }
   const leases = makeLeases(remote, clock)
-  const service = withRecipes({
+  const countShed = (): void => void remote.ownRefusals.load++
+  const uncaptured = withRecipes({
     ...calls,
     ...makeAdministration(remote),
     modify: modifyOver(calls, anyBytes),
@@ -37,6 +39,8 @@ export const makeService = (remote: Remote, clock: Clock.Clock, stopped: Service
       return typeof timeout === "number" ? Stream.mapError(remote.snapshot(timeout), asReadError) : Stream.fail(timeout)
     },
     stopped
-  })
-  return withDetails(withCallbacks(withCapturedArguments(service), remote), remote)
+  }, countShed)
+  const service = withCapturedArguments(uncaptured)
+  addShedCounter(service, countShed)
+  return withDetails(withCallbacks(service, remote), remote)
 }

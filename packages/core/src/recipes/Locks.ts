@@ -1,6 +1,6 @@
 /** `lock`, `tryLock` and `withLock`. */
 import { Effect, Exit, type Latch, Option, Scope } from "effect"
-import type { DeadlineExceeded, InvalidRequest } from "../DistKvError.ts"
+import type { InvalidRequest, Overloaded } from "../DistKvError.ts"
 import type { LockOptions, Recipes } from "../DistKvRecipes.ts"
 import { checkOptions, checkTerms, type Terms } from "./Arguments.ts"
 import { admitBody, runBody } from "./Body.ts"
@@ -18,7 +18,7 @@ const admit = (
   { pacing }: Queues,
   options: LockOptions | undefined,
   names: ReadonlyArray<string>
-): Effect.Effect<Terms, InvalidRequest | DeadlineExceeded> =>
+): Effect.Effect<Terms, InvalidRequest | Overloaded> =>
   Effect.suspend(() => Effect.flatMap(checkOptions(options, names), () => checkTerms(options))).pipe(
     Effect.flatMap((terms) =>
       pacing.isPacing

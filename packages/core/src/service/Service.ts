@@ -9,6 +9,7 @@ import type { RaftNode } from "../node/RaftNode.ts"
 import { leaseOver } from "../recipes/leases/HeldLease.ts"
 import { modifyOver } from "../recipes/Modify.ts"
 import { withRecipes } from "../recipes/Recipes.ts"
+import { addShedCounter } from "../recipes/waiting/ShedCounter.ts"
 import { beginLeaving, expectClose } from "../replicas/Leaving.ts"
 import { withCapturedArguments } from "../requests/CapturedCalls.ts"
 import { deadlineOf } from "../requests/Requests.ts"
@@ -112,6 +113,7 @@ const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Serv
   const copy: typeof servedCopy = (options) => Effect.map(servedCopy(options), withOwnValues)
   const applied = (timeoutMs: number) => calls.applied(timeoutMs)
   const watchReads = { applied, copy, getMany: entryCalls.getMany, list: entryCalls.list }
+  const countShed = (): void => void state.parts.admission.refusals.load++
   const service = withCapturedArguments(withRecipes({
     ...entryCalls,
     entries: (options) => Stream.unwrap(Effect.map(copy(options ?? {}), ({ entries }) => entries)),
@@ -133,7 +135,8 @@ const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Serv
       return backup(node, timeout, calls.applied(timeout))
     },
     stopped: node.stopped
-  }))
+  }, countShed))
+  addShedCounter(service, countShed)
   addAccess(service, node, calls, renewals, common.known)
   const feed = makeFeeds(node, watchReads, true, calls.share)
   const nodeCalls = makeNodeCalls(node, calls, valueBytes, {

@@ -10,29 +10,33 @@
  * - Each turn begins some locks. An idle process has short turns, so a slow disk or link holds none back.
  */
 import { Cause, type Clock, Deferred, Effect } from "effect"
-import { DeadlineExceeded } from "../../DistKvError.ts"
+import { Overloaded } from "../../DistKvError.ts"
 import { monotonicMs } from "../../domain/Milliseconds.ts"
+import { shedRetryMs } from "../../domain/overload/Reason.ts"
 import { now } from "../Store.ts"
+import type { CountShed } from "./ShedCounter.ts"
 
 /** Pacing begins when so many contenders are entering their queues, and the last answer has taken `lateMs`. */
 const maxUnderWay = 1000
 const lateMs = 500
 /** A turn begins at least so many locks, and further ones for so long. Their answers take several times as long. */
 const portion = { least: 64, ms: 25 }
-/** A contender fails once it has waited for this share of its timeout. It needs the rest to enter. */
+/** A contender is shed once it has waited for this share of its timeout. It needs the rest to enter. */
 const maxWaitShare = 3 / 4
 
 /** The failure of a contender that has waited too long. A flood gets thousands, so they share one. */
 const tooLate = Effect.fail(
-  new DeadlineExceeded({
-    message: "this process asks for locks faster than it can take them; take fewer at once, or give it more CPU time"
+  new Overloaded({
+    message: "this process asks for locks faster than it can take them; take fewer at once, or give it more CPU time",
+    reason: "load",
+    retryAfterMs: shedRetryMs
   })
 )
 
 interface Waiter {
   readonly since: number
   readonly timeoutMs: number
-  readonly turn: Deferred.Deferred<void, DeadlineExceeded>
+  readonly turn: Deferred.Deferred<void, Overloaded>
 }
 
 const logDefect = (defect: unknown): Effect.Effect<void> =>
@@ -40,9 +44,14 @@ const logDefect = (defect: unknown): Effect.Effect<void> =>
 
 export class EntryPacing {
   readonly #waiting = new Set<Waiter>()
+  readonly #countShed: CountShed
   #underWay = 0
   #isLate = false
   #isSweeping = false
+
+  constructor(countShed: CountShed) {
+    this.#countShed = countShed
+  }
 
   /** True if a new contender must call `awaitTurn` first. */
   get isPacing(): boolean {
@@ -62,7 +71,7 @@ export class EntryPacing {
   }
 
   /** Returns the milliseconds that the contender has waited. */
-  awaitTurn(timeoutMs: number): Effect.Effect<number, DeadlineExceeded> {
+  awaitTurn(timeoutMs: number): Effect.Effect<number, Overloaded> {
     // An interruption must not come between setting `isSweeping` and the fork.
     return Effect.uninterruptibleMask((restore) =>
       Effect.flatMap(now, (since) => {
@@ -100,6 +109,7 @@ export class EntryPacing {
       const isOverdue = at - waiter.since > maxWaitShare * waiter.timeoutMs
       if (!isOverdue && !hasRoom) continue
       this.#waiting.delete(waiter)
+      if (isOverdue) this.#countShed()
       Deferred.doneUnsafe(waiter.turn, isOverdue ? tooLate : Effect.void)
       if (!isOverdue) hasRoom = ++begun < portion.least || monotonicMs(clock) < at + portion.ms
     }

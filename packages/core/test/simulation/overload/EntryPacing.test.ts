@@ -104,7 +104,7 @@ it.effect("paced locks keep their deadlines, also behind others with more time, 
     yield* runTurns(40)
     assert.lengthOf(began, 3001)
     const { at, tag } = yield* Fiber.join(hurried[0]!)
-    assert.strictEqual(tag, "DeadlineExceeded")
+    assert.strictEqual(tag, "Overloaded")
     assert.isAtMost(at, calledAt.at(-1)! + 1000)
     assert.strictEqual(began.at(-1)!.deadline, calledAt[3000]! + 60_000)
   }))

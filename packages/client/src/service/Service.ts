@@ -1,8 +1,8 @@
 /** `DistKv` over remote nodes, with the same interface, checks and errors as an embedded node. */
 import {
-  addShedCounter,
   type DistKv,
   leaseOver,
+  makeShedCounter,
   modifyOver,
   Requests,
   withCapturedArguments,
@@ -25,9 +25,10 @@ const toStreamError = orCompacted(asReadError)
 export const makeService = (remote: Remote, clock: Clock.Clock, stopped: Service["stopped"]): Service => {
   const calls = { ...makeReads(remote), ...makeWrites(remote), ...makeSessionCalls(remote) }
   const leases = makeLeases(remote, clock)
-  const countShed = (): void => void remote.ownRefusals.load++
-  const uncaptured = withRecipes({
+  const shedCounter = makeShedCounter(() => void remote.ownRefusals.load++)
+  const service = withRecipes({
     ...calls,
+    ...shedCounter,
     ...makeAdministration(remote),
     modify: modifyOver(calls, anyBytes),
     leases,
@@ -39,8 +40,6 @@ export const makeService = (remote: Remote, clock: Clock.Clock, stopped: Service
       return typeof timeout === "number" ? Stream.mapError(remote.snapshot(timeout), asReadError) : Stream.fail(timeout)
     },
     stopped
-  }, countShed)
-  const service = withCapturedArguments(uncaptured)
-  addShedCounter(service, countShed)
-  return withDetails(withCallbacks(service, remote), remote)
+  })
+  return withDetails(withCallbacks(Object.assign(withCapturedArguments(service), shedCounter), remote), remote)
 }

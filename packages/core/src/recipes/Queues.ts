@@ -1,5 +1,5 @@
 /** Entering the queue of a lock or an election, and waiting in it. */
-import { Effect, Function, Stream } from "effect"
+import { Effect, Stream } from "effect"
 import { type InvalidRequest, type LeaseNotFound, LockLost, LockTimeout, type ReadError } from "../DistKvError.ts"
 import type { LockError } from "../DistKvRecipes.ts"
 import type { Entry } from "../domain/Entry.ts"
@@ -13,7 +13,7 @@ import { now, pauseAfter, retryUntil, sleepUntil, type Store } from "./Store.ts"
 import { EntryPacing } from "./waiting/EntryPacing.ts"
 import { LocalWaiters } from "./waiting/LocalWaiters.ts"
 import { QueueWatches } from "./waiting/QueueWatches.ts"
-import type { CountShed } from "./waiting/ShedCounter.ts"
+import { countShedBy } from "./waiting/ShedCounter.ts"
 import { drawJitterMs } from "./waiting/WaitJitter.ts"
 
 /** A request for a lock or a leadership. */
@@ -74,9 +74,9 @@ export class Queues {
   /** The number of waiters in this process, by prefix. */
   private readonly waiting = new Map<string, number>()
 
-  constructor(kv: Store, countShed: CountShed = Function.constVoid) {
+  constructor(kv: Store) {
     this.kv = kv
-    this.pacing = new EntryPacing(countShed)
+    this.pacing = new EntryPacing(() => countShedBy(kv))
     this.watches = new QueueWatches(kv)
   }
 

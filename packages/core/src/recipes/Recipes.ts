@@ -4,14 +4,10 @@ import { electionOver, whileLeaderOver } from "./Elections.ts"
 import { liveOver } from "./live/Live.ts"
 import { locksOver } from "./Locks.ts"
 import { Queues } from "./Queues.ts"
-import { type CountShed, countShedBy } from "./waiting/ShedCounter.ts"
 
 /** Returns the calls together with recipes that use them. */
-export const withRecipes = (
-  kv: Omit<DistKv["Service"], keyof Recipes>,
-  countShed: CountShed = () => countShedBy(kv)
-): DistKv["Service"] => {
-  const queues = new Queues(kv, countShed)
+export const withRecipes = (kv: Omit<DistKv["Service"], keyof Recipes>): DistKv["Service"] => {
+  const queues = new Queues(kv)
   return {
     ...kv,
     ...locksOver(queues),

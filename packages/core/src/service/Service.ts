@@ -9,7 +9,7 @@ import type { RaftNode } from "../node/RaftNode.ts"
 import { leaseOver } from "../recipes/leases/HeldLease.ts"
 import { modifyOver } from "../recipes/Modify.ts"
 import { withRecipes } from "../recipes/Recipes.ts"
-import { addShedCounter } from "../recipes/waiting/ShedCounter.ts"
+import { makeShedCounter } from "../recipes/waiting/ShedCounter.ts"
 import { beginLeaving, expectClose } from "../replicas/Leaving.ts"
 import { withCapturedArguments } from "../requests/CapturedCalls.ts"
 import { deadlineOf } from "../requests/Requests.ts"
@@ -113,9 +113,10 @@ const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Serv
   const copy: typeof servedCopy = (options) => Effect.map(servedCopy(options), withOwnValues)
   const applied = (timeoutMs: number) => calls.applied(timeoutMs)
   const watchReads = { applied, copy, getMany: entryCalls.getMany, list: entryCalls.list }
-  const countShed = (): void => void state.parts.admission.refusals.load++
+  const shedCounter = makeShedCounter(() => void state.parts.admission.refusals.load++)
   const service = withCapturedArguments(withRecipes({
     ...entryCalls,
+    ...shedCounter,
     entries: (options) => Stream.unwrap(Effect.map(copy(options ?? {}), ({ entries }) => entries)),
     watch: watchOver(makeFeeds(node, watchReads, false, calls.share)),
     modify: modifyOver(entryCalls, valueBytes),
@@ -135,8 +136,8 @@ const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Serv
       return backup(node, timeout, calls.applied(timeout))
     },
     stopped: node.stopped
-  }, countShed))
-  addShedCounter(service, countShed)
+  }))
+  Object.assign(service, shedCounter)
   addAccess(service, node, calls, renewals, common.known)
   const feed = makeFeeds(node, watchReads, true, calls.share)
   const nodeCalls = makeNodeCalls(node, calls, valueBytes, {

@@ -11,7 +11,7 @@ import type { Rights } from "../../domain/Rights.ts"
 import { leaseOver } from "../../recipes/leases/HeldLease.ts"
 import { modifyOver } from "../../recipes/Modify.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
-import { countShedBy } from "../../recipes/waiting/ShedCounter.ts"
+import { countShedBy, makeShedCounter } from "../../recipes/waiting/ShedCounter.ts"
 import { flattenNested } from "../../requests/NestedChecks.ts"
 import type { Ops, Txn } from "../../Txn.ts"
 import { serverCalls } from "../backend/Fallback.ts"
@@ -192,6 +192,7 @@ export const restrict = (kv: Service, rights: Rights, own: Owner, valueBytes: nu
   const leases = restrictLeases(owned.leases, own)
   const service = withRecipes({
     ...entryCalls,
+    ...makeShedCounter(() => countShedBy(kv)),
     entries: (options) =>
       Stream.unwrap(unless(denyRange(rights, options ?? {}), () => Effect.succeed(kv.entries(options)))),
     watch: restrictWatch(kv.watch, rights),
@@ -213,7 +214,7 @@ export const restrict = (kv: Service, rights: Rights, own: Owner, valueBytes: nu
     },
     transferLeadership: noAdmin,
     snapshot: () => Stream.fromEffect(noAdmin())
-  }, () => countShedBy(kv))
+  })
   const direct = findNodeCalls(kv)
   return direct === undefined ? service : withNodeCalls(service, restrictNodeCalls(direct, kv, service, rights, own))
 }

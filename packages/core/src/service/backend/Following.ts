@@ -3,7 +3,7 @@ import { Effect, Stream } from "effect"
 import type { DistKv } from "../../DistKv.ts"
 import { addExpectClose, expectCloseOf } from "../../ExpectClose.ts"
 import { withRecipes } from "../../recipes/Recipes.ts"
-import { addShedCounter, countShedBy } from "../../recipes/waiting/ShedCounter.ts"
+import { countShedBy, makeShedCounter } from "../../recipes/waiting/ShedCounter.ts"
 import { withCapturedArguments, withoutCapturing } from "../../requests/CapturedCalls.ts"
 import { accessKey } from "../access/AccessKey.ts"
 import { followed } from "./NodeCalls.ts"
@@ -44,9 +44,11 @@ const forward = <A extends object>(current: () => A): A => {
  */
 export const follow = (current: () => Service, stopped: Service["stopped"], replacement: Replacement): Service => {
   const calls = forward(() => withoutCapturing(current()))
-  const countShed = (): void => countShedBy(current())
-  const service = withCapturedArguments(withRecipes(withWaits({ ...calls, stopped }, replacement), countShed))
-  addShedCounter(service, countShed)
+  const shedCounter = makeShedCounter(() => countShedBy(current()))
+  const service = withCapturedArguments(
+    withRecipes({ ...withWaits({ ...calls, stopped }, replacement), ...shedCounter })
+  )
+  Object.assign(service, shedCounter)
   followed.set(service, { current, replacement })
   addExpectClose(service, Effect.suspend(() => expectCloseOf(current())))
   return Object.defineProperty(service, accessKey, { enumerable: true, get: () => Reflect.get(current(), accessKey) })

@@ -192,7 +192,8 @@ it.runIf(isFull)("near the quota, growing gets OOM, the store goes on, and delet
     assert.isAbove(length * value.length, 12 * MiB)
     await kv.set("own", value)
     while (length-- > 0) assert.isNotNull(await client.lpopBuffer("jobs"))
-    await expect.poll(() => client.set("a", "1"), { timeout: 30_000 }).toBe("OK")
+    // Each round needs a new value, because setting the same one again is allowed without room.
+    await expect.poll(() => client.set("a", round), { timeout: 30_000 }).toBe("OK")
   }
   // Much more than the quota passes through a small key space.
   for (let i = 0; i < 700; i++) await client.set(`k${i % 10}`, value)

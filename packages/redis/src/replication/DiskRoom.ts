@@ -9,7 +9,7 @@
  *     full             the same, but only until the allowance is used up
  */
 import { type DistKv, Guard, type NodeMetrics, Op, type Shutdown } from "@distkv/core"
-import { Effect } from "effect"
+import { Effect, Latch } from "effect"
 import type { DiskLimit } from "../engine/Engine.ts"
 import { MiB } from "../protocol/Limits.ts"
 import { ownerKey } from "./Layout.ts"
@@ -47,6 +47,8 @@ interface Space {
 export class DiskRoom {
   /** True while commands that grow are refused. */
   isLow = false
+  /** Open while commands that grow are refused, or wait for room. */
+  readonly shortage = Latch.makeUnsafe(false)
   readonly #kv: DistKv["Service"]
   readonly #now: () => number
   #isFull = false
@@ -54,6 +56,8 @@ export class DiskRoom {
   /** When the store last refused data; null once it takes some again. */
   #refusedAt: number | null = null
   #allowanceLeft = allowanceBytes
+  /** The revision after the last deletion of pieces. */
+  #deletedAt = 0
 
   constructor(kv: DistKv["Service"], now: () => number) {
     this.#kv = kv
@@ -75,6 +79,8 @@ export class DiskRoom {
       }
       this.#isFull = room <= 0 || this.#refusedAt !== null
       this.isLow = this.#isFull || roomToGrow <= 0
+      if (this.isLow) this.shortage.openUnsafe()
+      else this.shortage.closeUnsafe()
       if (!this.#isFull) this.#allowanceLeft = allowanceBytes
       else if ((diskFreeBytes ?? Infinity) < leastFreeBytes) this.endAllowance()
       if (this.isLow && !this.#hasWarned) {
@@ -97,35 +103,56 @@ export class DiskRoom {
     })
   }
 
-  /** Shortens a long history. Commands wait for the space only if they were not being refused already. */
+  /** Shortens the history. Commands wait for the space only if they were not being refused already. */
   readonly #makeRoom = Effect.fnUntraced(
     function*(this: DiskRoom, space: Space, nextImageBytes: number): Effect.fn.Return<Space, Shutdown> {
-      while (space.hasLongHistory && (yield* this.#halveHistory(space))) space = yield* this.#readSpace(nextImageBytes)
-      for (let left = this.isLow ? 0 : cutWait.pauses; left > 0 && space.roomToGrow <= 0; left--) {
-        yield* Effect.sleep(cutWait.pauseMs)
+      this.shortage.openUnsafe()
+      let pausesLeft = this.isLow ? 0 : cutWait.pauses
+      let mayCut = true
+      while (space.roomToGrow <= 0) {
+        // Pieces may be deleted during a pause, so each is followed by another look at the history.
+        const revision: number | null = mayCut ? yield* this.#chooseCut(space) : null
+        if (revision !== null) mayCut = yield* this.#cut(revision)
+        else if (pausesLeft-- > 0) yield* Effect.sleep(cutWait.pauseMs)
+        else break
         space = yield* this.#readSpace(nextImageBytes)
       }
       return space
     }
   )
 
-  /** Returns false if nothing was cut. The newest revision always stays. */
-  readonly #halveHistory = Effect.fnUntraced(
-    function*(this: DiskRoom, { metrics: { store } }: Space): Effect.fn.Return<boolean, Shutdown> {
-      const oldest = store?.compactRevision ?? Infinity
+  /**
+   * The revision up to which the history should go; null if it may stay. Deleted pieces go first, and however short the
+   * history seems, because its size counts a deletion without the value that it keeps.
+   */
+  readonly #chooseCut = Effect.fnUntraced(
+    function*(this: DiskRoom, space: Space): Effect.fn.Return<number | null, Shutdown> {
+      const oldest = space.metrics.store?.compactRevision ?? Infinity
+      if (this.#deletedAt > oldest) return this.#deletedAt
+      if (!space.hasLongHistory) return null
       const middle = Math.floor((oldest + (yield* this.#kv.status).revision) / 2)
-      if (middle <= oldest) return false
-      return yield* Effect.matchEffect(this.#kv.compact(middle, { timeout: probeMs }), {
-        onSuccess: () => Effect.succeed(true),
-        onFailure: ({ _tag }) => Effect.as(Effect.logInfo(`the history was not shortened for Redis (${_tag})`), false)
-      })
+      return middle > oldest ? middle : null
     }
   )
+
+  /** Returns false if nothing was cut. */
+  #cut(revision: number): Effect.Effect<boolean> {
+    return Effect.matchEffect(this.#kv.compact(revision, { timeout: probeMs }), {
+      onSuccess: () => Effect.succeed(true),
+      onFailure: ({ _tag }) => Effect.as(Effect.logInfo(`the history was not shortened for Redis (${_tag})`), false)
+    })
+  }
+
+  /** The history up to this revision may hold deleted pieces. */
+  noteDeletion(revision: number): void {
+    this.#deletedAt = revision
+  }
 
   /** The store has refused a write of this size. Returns whether it may be tried again with the allowance. */
   takeAllowance(bytes: number): boolean {
     this.#refusedAt = this.#now()
     this.isLow = this.#isFull = true
+    this.shortage.openUnsafe()
     if (bytes > this.#allowanceLeft) return false
     this.#allowanceLeft -= bytes
     return true

@@ -101,6 +101,7 @@ export class Fence {
   deleteRange(from: string, to: string, limit: number): Effect.Effect<unknown, CommitError> {
     const step = Effect.suspend(() => this.#commit({ guards: [], ops: [Op.deleteRange({ from, to, limit })] }))
     return Effect.repeat(step, { while: ({ responses }) => (responses[0] as { deleted: number }).deleted === limit })
+      .pipe(Effect.map(({ revision }) => this.#room.noteDeletion(revision)))
   }
 
   #commit({ guards, ops: then }: Write): Effect.Effect<TxnResult, CommitError> {

@@ -15,7 +15,10 @@ import { paceWrite } from "./paceWrite.ts"
 import type { Parts } from "./Parts.ts"
 import type { Position } from "./Replayer.ts"
 
-/** The time for voters to read the log that an image has replaced. One that misses it must load the image. */
+/**
+ * The time for voters to read the log that an image has replaced, unless the disk is short of room. One that misses it
+ * must load the image.
+ */
 const trimDelayMs = 1000
 /** The pause after an image that did not fit on the disk. */
 const retryMs = 10_000
@@ -93,7 +96,7 @@ export class ImageWriter {
           this.#deleteUnused,
           Effect.sleep(retryMs)
         ]))
-      if (!this.#parts.room.isLow) yield* Effect.sleep(trimDelayMs)
+      yield* Effect.timeoutOption(this.#parts.room.shortage.await, trimDelayMs)
     }
   })
 

@@ -24,6 +24,6 @@ export class Outage {
 
   end(): Effect.Effect<void> {
     this.#reportedAt = null
-    return Effect.logWarning("the watch is connected again, and has missed no change")
+    return Effect.logWarning("a watch is connected again")
   }
 }

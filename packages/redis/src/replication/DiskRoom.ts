@@ -56,7 +56,7 @@ export class DiskRoom {
   /** When the store last refused data; null once it takes some again. */
   #refusedAt: number | null = null
   #allowanceLeft = allowanceBytes
-  /** The revision after the last deletion of pieces. */
+  /** The revision of the last deletion of pieces. */
   #deletedAt = 0
 
   constructor(kv: DistKv["Service"], now: () => number) {
@@ -143,7 +143,7 @@ export class DiskRoom {
     })
   }
 
-  /** The history up to this revision may hold deleted pieces. */
+  /** Pieces were deleted at this revision, and the history holds them until it is cut there. */
   noteDeletion(revision: number): void {
     this.#deletedAt = revision
   }

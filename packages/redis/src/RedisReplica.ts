@@ -1,6 +1,6 @@
 /** Redis on one node, without its listener and its thread. So the simulator runs the same code. */
 import { DistKv, type Shutdown } from "@distkv/core"
-import type { RedisCounters, RedisFinding, RedisStatus } from "@distkv/core/internal"
+import type { HistorySpace, RedisCounters, RedisFinding, RedisStatus } from "@distkv/core/internal"
 import { Clock, Effect, FiberSet, Random, type Scope } from "effect"
 import { DrainingPeers, type StopOptions } from "./connections/DrainingPeers.ts"
 import { Forwarder } from "./connections/Forwarder.ts"
@@ -24,6 +24,8 @@ import type { EngineStats } from "./state/EngineOptions.ts"
 export interface ReplicaOptions extends JournalSizes, MemoryOptions, Pick<Parts, "findBackend" | "findInstantReads"> {
   readonly channels: Channels
   readonly run: CallRunner
+  /** That of the node which runs now. Undefined while the service is not a node's own. */
+  readonly findHistorySpace: () => HistorySpace | undefined
   readonly stop: StopOptions
   readonly outageTimeoutMs: number
   /** Default: that of the store. */
@@ -74,7 +76,7 @@ export const startReplica = Effect.fnUntraced(function*(
   const describeReplica = () => ({ isLoading: replayer.isLoading, defaultMaxMemory: maxMemory.ownDefault })
   const redisClock = new RedisClock({ ...options, now, describeReplica })
   const storesReplies = (): boolean => options.readLevel() >= 2
-  const room = new DiskRoom(kv, now)
+  const room = new DiskRoom(kv, options.findHistorySpace, now)
   const isAvailable = (): boolean => succession.isAvailable && !options.stop.expectsClose()
   const health = new HealthReports({ ...options, kv, fork, now, isAvailable })
   const common = { ...options, claims: new Claims(options.channels), health }

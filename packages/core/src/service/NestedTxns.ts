@@ -18,7 +18,7 @@ import { writeOptions } from "../requests/WriteChecks.ts"
 import { NestedRun } from "../store/commands/nested/NestedRun.ts"
 import type { Executed } from "../store/commands/TxnRun.ts"
 import type { Calls } from "./Calls.ts"
-import { readTimes } from "./TimeLeft.ts"
+import { readStored } from "./readStored.ts"
 import { tooLarge } from "./TxnRefusals.ts"
 import { runLook, toResult } from "./Txns.ts"
 
@@ -70,7 +70,7 @@ const findResult = Effect.fnUntraced(
     }
     const { responses, taken } = answer
     if (taken === undefined || !responses) return yield* invalid("it cannot be executed again")
-    const result = yield* readTimes(node, () => toResult(node, hasChanged, revision, responses))
+    const result = yield* readStored(node, () => toResult(node, hasChanged, revision, responses))
     return { revision, taken, responses: result.responses } satisfies NestedResult
   },
   (effect, { revision }) =>

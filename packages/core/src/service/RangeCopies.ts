@@ -15,7 +15,8 @@ import { turnWork } from "../store/keys/Work.ts"
 import type { Share } from "./admission/Share.ts"
 import { checkpointWith, checkRunning, readSnapshot, runCopyStep } from "./Backup.ts"
 import { countingRefusal } from "./NodeStatus.ts"
-import { readTimes, withTime } from "./TimeLeft.ts"
+import { readStored } from "./readStored.ts"
+import { withTime } from "./TimeLeft.ts"
 
 /** Reads one page, with the index that was applied then. */
 export type ReadPage = (
@@ -137,7 +138,7 @@ const addTimes = Effect.fnUntraced(function*(node: RaftNode, entries: ReadonlyAr
   const shown: Array<Entry> = []
   while (true) {
     yield* checkRunning(node)
-    yield* readTimes(node, () => {
+    yield* readStored(node, () => {
       const pauseAt = machine.diskWork + turnWork
       while (shown.length < entries.length && machine.diskWork < pauseAt) {
         shown.push(withTime(node, entries[shown.length]!))
@@ -189,7 +190,7 @@ const copyFromSnapshot = Effect.fnUntraced(function*(
     })
     return Stream.flattenIterable(Stream.mapEffect(readSnapshot(node, snapshot), (bytes) => {
       found = []
-      return Effect.as(readTimes(node, () => reader.push(bytes)), found)
+      return Effect.as(readStored(node, () => reader.push(bytes)), found)
     }))
   })
   return { revision: snapshot.header.revision, entries }

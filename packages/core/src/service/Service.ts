@@ -18,6 +18,7 @@ import { deleteCommand, setCommand } from "../requests/WriteChecks.ts"
 import { addAccess } from "./access/Access.ts"
 import { KnownTokens } from "./access/KnownTokens.ts"
 import * as Administration from "./Administration.ts"
+import { makeHistorySpace } from "./backend/HistorySpace.ts"
 import { makeInstantReads } from "./backend/InstantReads.ts"
 import { type NodeCalls, type ServerCalls, withNodeCalls } from "./backend/NodeCalls.ts"
 import { backup } from "./Backup.ts"
@@ -53,6 +54,7 @@ const makeNodeCalls = (
   countRefusal: (reason) => void node.state.parts.admission.refusals[reason]++,
   readLevel: () => levelOf(node.state.machine.membership),
   instantReads: makeInstantReads(node, makeDirectGet(node, calls)),
+  historySpace: makeHistorySpace(node),
   get: makeDirectGet(node, calls),
   set: (key, value, options, done) =>
     calls.beginWrite(

@@ -1,9 +1,6 @@
 /** Adds the remaining time to live. */
-import { Exit, Result } from "effect"
-import { isStorageFailed, type StorageFailed } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
 import type { Assembly } from "../node/Assembly.ts"
-import type { RaftNode } from "../node/RaftNode.ts"
 
 /** The parts of a node that a read of entries needs. */
 export type ReadableNode = Pick<Assembly, "state" | "storeClock">
@@ -18,13 +15,4 @@ export const withTime = <E extends Entry>({ state, storeClock }: ReadableNode, e
   storeClock.catchUp(machine.leases.clock, at)
   const left = Math.ceil(time.until - storeClock.time(at))
   return { ...entry, ttl: time.ttl, expiresInMs: Math.min(time.ttl, Math.max(0, left)) }
-}
-
-/** Runs code that calls `withTime` after its read or write has ended. Damage stops the node, as it does in a read. */
-export const readTimes = <A>(node: Pick<RaftNode, "fail">, read: () => A): Exit.Exit<A, StorageFailed> => {
-  const result = Result.try(read)
-  if (Result.isSuccess(result)) return Exit.succeed(result.success)
-  if (!isStorageFailed(result.failure)) return Exit.die(result.failure)
-  node.fail(result.failure)
-  return Exit.fail(result.failure)
 }

@@ -53,7 +53,8 @@ import { finishFirstLevel } from "./FinishUpgrade.ts"
 import { serveIndexRequest } from "./IndexCalls.ts"
 import { leastTtl, tooManyLeases } from "./LeaseCalls.ts"
 import { measured, workLimit } from "./LongReads.ts"
-import { readTimes, withTime } from "./TimeLeft.ts"
+import { readStored } from "./readStored.ts"
+import { withTime } from "./TimeLeft.ts"
 import { type Refused, refusedTxn, takenLease, tooLarge } from "./TxnRefusals.ts"
 
 type Command = CommandOf<"GuardedTxn">
@@ -199,7 +200,7 @@ class TxnCall {
       Effect.suspend(() => calls.read(demand, this.left, txnLook(node.state, command))),
       ({ end, revision }): Effect.Effect<TxnResult, ReadError | Refused> =>
         end._tag === "Executed"
-          ? readTimes(node, () => toResult(node, end.succeeded, revision, end.responses ?? []))
+          ? readStored(node, () => toResult(node, end.succeeded, revision, end.responses ?? []))
           : Effect.fail(refusedTxn(end, command))
     )
   }
@@ -266,7 +267,7 @@ class TxnCall {
     { revision, succeeded }: TxnDone,
     responses: ReadonlyArray<TxnResponse>
   ): Exit.Exit<TxnResult, OutcomeUnknown | SessionExpired> {
-    const result = readTimes(this.node, () => toResult(this.node, succeeded, revision, responses))
+    const result = readStored(this.node, () => toResult(this.node, succeeded, revision, responses))
     return Exit.mapError(result, (error) => this.lost(revision, error))
   }
 

@@ -199,6 +199,29 @@ it.runIf(isFull)("near the quota, growing gets OOM, the store goes on, and delet
   for (let i = 0; i < 700; i++) await client.set(`k${i % 10}`, value)
 }, 600_000)
 
+it("near the quota, deleted values give way after a restart too, and newer history stays", async () => {
+  const options = { ...quick, dataDir: makeDirectory(), redis, storage: { quotaBytes: 32 * MiB } }
+  const first = await openForTest(options)
+  const value = Buffer.alloc(MiB / 2)
+  // Redis needs 6.4 MiB of room, and the store itself cuts only a history that is larger than its room.
+  for (let i = 0; i < 54; i++) await first.compact((await first.set(`${i < 7 ? "old" : "kept"}/${i}`, value)).revision)
+  const refused = connectClient(first)
+  await expect.poll(() => refused.incr("a").catch(String), { timeout: 20_000 }).toContain("OOM")
+  refused.disconnect()
+  await first.close()
+
+  const withoutRedis = await openForTest({ ...quick, dataDir: options.dataDir, storage: options.storage })
+  await withoutRedis.deleteRange({ prefix: "old/" })
+  const { revision } = await withoutRedis.set("own", "earlier")
+  await withoutRedis.set("own", "later")
+  await withoutRedis.close()
+
+  const kv = await openForTest(options)
+  const client = connectClient(kv)
+  await expect.poll(() => client.set("b", "new"), { timeout: 20_000 }).toBe("OK")
+  assert.strictEqual((await kv.get("own", { atRevision: revision }))?.text(), "earlier")
+}, 60_000)
+
 it.runIf(isFull)("a backup that is taken while an image is written restores whole (I167)", async () => {
   const [dataDir, folder] = [makeDirectory(), makeDirectory()]
   // With such small pieces, the image takes about a thousand commits.

@@ -8,7 +8,8 @@
  *     low              all but commands that grow
  *     full             the same, but only until the allowance is used up
  */
-import { type DistKv, Guard, type NodeMetrics, Op, type Shutdown } from "@distkv/core"
+import { type DistKv, Guard, type NodeMetrics, Op, type Shutdown, type StorageFailed } from "@distkv/core"
+import type { HistorySpace } from "@distkv/core/internal"
 import { Effect, Latch } from "effect"
 import type { DiskLimit } from "../engine/Engine.ts"
 import { MiB } from "../protocol/Limits.ts"
@@ -20,8 +21,9 @@ const mostSparedBytes = 1024 * MiB
 /** The history may keep this part of the spared space, as it does beside caches. */
 const historyShare = 0.25
 const leastHistoryBytes = MiB
-/** Only the store's next checkpoint frees the space of a cut. Commands wait for it, with at most so many pauses. */
-const cutWait = { pauses: 40, pauseMs: 50 }
+/** Only the store's next checkpoint frees the space of a cut. Commands wait for it, but not longer than this. */
+const longestWaitMs = 2000
+const pauseMs = 50
 
 /** A full store still takes a few small txns (`withAllowance`). Half of their bytes is left to the store's queues. */
 const allowanceBytes = 64 * 1024
@@ -35,12 +37,15 @@ const effectsShare = 0.75
 const probe = { if: [Guard.absent(ownerKey), Guard.modRevision(ownerKey, ">", 0)], then: [Op.set(ownerKey, "")] }
 const probeMs = 1000
 
+type MeasureError = Shutdown | StorageFailed
+
 interface Space {
   /** The bytes until the disk or its quota is full. */
   readonly room: number
   /** Those of them that the key space may still take. */
   readonly roomToGrow: number
-  readonly hasLongHistory: boolean
+  /** The bytes that the history may keep while there is no room to grow. */
+  readonly forHistory: number
   readonly metrics: NodeMetrics
 }
 
@@ -50,17 +55,17 @@ export class DiskRoom {
   /** Open while commands that grow are refused, or wait for room. */
   readonly shortage = Latch.makeUnsafe(false)
   readonly #kv: DistKv["Service"]
+  readonly #findHistory: () => HistorySpace | undefined
   readonly #now: () => number
   #isFull = false
   #hasWarned = false
   /** When the store last refused data; null once it takes some again. */
   #refusedAt: number | null = null
   #allowanceLeft = allowanceBytes
-  /** The revision of the last deletion of pieces. */
-  #deletedAt = 0
 
-  constructor(kv: DistKv["Service"], now: () => number) {
+  constructor(kv: DistKv["Service"], findHistory: () => HistorySpace | undefined, now: () => number) {
     this.#kv = kv
+    this.#findHistory = findHistory
     this.#now = now
   }
 
@@ -70,7 +75,7 @@ export class DiskRoom {
   }
 
   readonly measure = Effect.fnUntraced(
-    function*(this: DiskRoom, nextImageBytes: number): Effect.fn.Return<void, Shutdown> {
+    function*(this: DiskRoom, nextImageBytes: number): Effect.fn.Return<void, MeasureError> {
       let space = yield* this.#readSpace(nextImageBytes)
       if (space.room > 0 && space.roomToGrow <= 0) space = yield* this.#makeRoom(space, nextImageBytes)
       const { metrics: { diskFreeBytes }, room, roomToGrow } = space
@@ -94,44 +99,36 @@ export class DiskRoom {
 
   #readSpace(nextImageBytes: number): Effect.Effect<Space, Shutdown> {
     return Effect.map(this.#kv.metrics, (metrics) => {
-      const { diskAvailableBytes, overlayBytes, quotaBytes, stateUsedBytes, store } = metrics
+      const { diskAvailableBytes, overlayBytes, quotaBytes, stateUsedBytes } = metrics
       const used = stateUsedBytes ?? 0
       const room = Math.min(diskAvailableBytes ?? Infinity, (quotaBytes ?? Infinity) - used)
       const spared = Math.min(sparedShare * (used + room), mostSparedBytes)
-      const hasLongHistory = (store?.historyBytes ?? 0) > Math.max(historyShare * spared, leastHistoryBytes)
-      return { room, roomToGrow: room - overlayBytes - nextImageBytes - spared, hasLongHistory, metrics }
+      const forHistory = Math.max(historyShare * spared, leastHistoryBytes)
+      return { room, roomToGrow: room - overlayBytes - nextImageBytes - spared, forHistory, metrics }
     })
   }
 
-  /** Shortens the history. Commands wait for the space only if they were not being refused already. */
+  /**
+   * Shortens the history. Commands wait for the space only if they were not being refused already. One checkpoint shows
+   * what deleted pieces take, and another frees them, so the history is looked at again after each pause.
+   */
   readonly #makeRoom = Effect.fnUntraced(
-    function*(this: DiskRoom, space: Space, nextImageBytes: number): Effect.fn.Return<Space, Shutdown> {
+    function*(this: DiskRoom, space: Space, nextImageBytes: number): Effect.fn.Return<Space, MeasureError> {
       this.shortage.openUnsafe()
-      let pausesLeft = this.isLow ? 0 : cutWait.pauses
+      const deadline = this.#now() + (this.isLow ? 0 : longestWaitMs)
       let mayCut = true
       while (space.roomToGrow <= 0) {
-        // Pieces may be deleted during a pause, so each is followed by another look at the history.
-        const revision: number | null = mayCut ? yield* this.#chooseCut(space) : null
+        const history = this.#findHistory()
+        const revision: number | null = mayCut && history !== undefined
+          ? yield* history.findCut(space.forHistory)
+          : null
         if (revision !== null) mayCut = yield* this.#cut(revision)
-        else if (pausesLeft-- > 0) yield* Effect.sleep(cutWait.pauseMs)
-        else break
+        history?.checkpointSoon()
+        if (this.#now() >= deadline) break
+        yield* Effect.sleep(pauseMs)
         space = yield* this.#readSpace(nextImageBytes)
       }
       return space
-    }
-  )
-
-  /**
-   * The revision up to which the history should go; null if it may stay. Deleted pieces go first, and however short the
-   * history seems, because its size counts a deletion without the value that it keeps.
-   */
-  readonly #chooseCut = Effect.fnUntraced(
-    function*(this: DiskRoom, space: Space): Effect.fn.Return<number | null, Shutdown> {
-      const oldest = space.metrics.store?.compactRevision ?? Infinity
-      if (this.#deletedAt > oldest) return this.#deletedAt
-      if (!space.hasLongHistory) return null
-      const middle = Math.floor((oldest + (yield* this.#kv.status).revision) / 2)
-      return middle > oldest ? middle : null
     }
   )
 
@@ -141,11 +138,6 @@ export class DiskRoom {
       onSuccess: () => Effect.succeed(true),
       onFailure: ({ _tag }) => Effect.as(Effect.logInfo(`the history was not shortened for Redis (${_tag})`), false)
     })
-  }
-
-  /** Pieces were deleted at this revision, and the history holds them until it is cut there. */
-  noteDeletion(revision: number): void {
-    this.#deletedAt = revision
   }
 
   /** The store has refused a write of this size. Returns whether it may be tried again with the allowance. */

@@ -1,6 +1,7 @@
 /** The store's history gives way before commands are refused. */
 import type { DistKv } from "@distkv/core"
-import { Effect, Exit } from "effect"
+import type { HistorySpace } from "@distkv/core/internal"
+import { Clock, Effect, Exit } from "effect"
 import { TestClock } from "effect/testing"
 import { assert, it } from "vitest"
 import type { RunnerStats } from "../../src/execution/Runner.ts"
@@ -11,92 +12,113 @@ import { ImageWriter } from "../../src/replication/ImageWriter.ts"
 import { noImage } from "../../src/replication/Layout.ts"
 import type { Parts } from "../../src/replication/Parts.ts"
 
-const [quotaBytes, revision, checkpointMs] = [100 * MiB, 64, 500]
+const [quotaBytes, checkpointMs] = [100 * MiB, 700]
 
-/** Measures once, on a store with a MiB of history for each revision. A compaction frees space at the checkpoint. */
+interface Disk {
+  readonly room: DiskRoom
+  readonly countHistory: () => number
+  /** Moves so many MiB from the data to the history. */
+  readonly remove: (count: number) => void
+}
+
+/**
+ * A store with a MiB of history for each revision. Other writes postpone its checkpoints, so there is one only after
+ * `checkpointSoon`. It frees what was compacted, and shows what the deletions keep.
+ */
+const makeDisk = Effect.fnUntraced(function*(dataMiB: number, revision: number): Effect.fn.Return<Disk> {
+  const clock = yield* Clock.Clock
+  const now = (): number => clock.currentTimeMillisUnsafe()
+  let [compactRevision, dueAt] = [0, Infinity]
+  let saved = { revision, usedMiB: dataMiB + revision }
+  const kv = {
+    compact: (upTo: number) => Effect.sync(() => compactRevision = upTo),
+    metrics: Effect.sync(() => {
+      if (now() >= dueAt) [saved, dueAt] = [{ revision, usedMiB: dataMiB + revision - compactRevision }, Infinity]
+      return { quotaBytes, overlayBytes: 0, stateUsedBytes: saved.usedMiB * MiB }
+    })
+  }
+  const history: HistorySpace = {
+    findCut: (keptBytes) => {
+      const cut = saved.revision - Math.floor(keptBytes / MiB)
+      return Effect.succeed(cut > compactRevision ? cut : null)
+    },
+    checkpointSoon: () => void (dueAt = Math.min(dueAt, now() + checkpointMs))
+  }
+  return {
+    room: new DiskRoom(kv as unknown as DistKv["Service"], () => history, now),
+    countHistory: () => revision - compactRevision,
+    remove: (count) => void ([dataMiB, revision] = [dataMiB - count, revision + count])
+  }
+})
+
+const runForSeconds = <A, E>(test: Effect.Effect<A, E>): Promise<A> =>
+  Effect.all([test, TestClock.adjust("3 seconds")], { concurrency: 2 }).pipe(
+    Effect.map(([result]) => result),
+    Effect.provide(TestClock.layer()),
+    Effect.runPromise
+  )
+
+/** Measures once, on a store with 64 MiB of history. */
 const measure = (
   dataMiB: number,
   keysMiB: number = dataMiB
 ): Promise<{ readonly isLow: boolean; readonly historyMiB: number }> =>
-  Effect.gen(function*() {
-    let compactRevision = 0
-    const measureHistory = (): number => (revision - compactRevision) * MiB
-    const kv = {
-      status: Effect.succeed({ revision }),
-      compact: (upTo: number) => Effect.sync(() => compactRevision = upTo),
-      metrics: Effect.clockWith((clock) =>
-        Effect.succeed({
-          quotaBytes,
-          overlayBytes: 0,
-          stateUsedBytes: dataMiB * MiB +
-            (clock.currentTimeMillisUnsafe() < checkpointMs ? revision * MiB : measureHistory()),
-          store: { compactRevision, historyBytes: measureHistory() }
-        })
-      )
-    }
-    const room = new DiskRoom(kv as unknown as DistKv["Service"], () => 0)
-    yield* Effect.all([room.measure(keysMiB * MiB), TestClock.adjust("3 seconds")], { concurrency: 2 })
-    return { isLow: room.isLow, historyMiB: measureHistory() / MiB }
-  }).pipe(Effect.provide(TestClock.layer()), Effect.runPromise)
+  runForSeconds(Effect.gen(function*() {
+    const { countHistory, room } = yield* makeDisk(dataMiB, 64)
+    yield* room.measure(keysMiB * MiB)
+    return { isLow: room.isLow, historyMiB: countHistory() }
+  }))
 
 it("keeps the history while there is room", async () => {
   assert.deepStrictEqual(await measure(5), { isLow: false, historyMiB: 64 })
 })
 
 it("shortens the history, and waits for its space", async () => {
-  assert.deepStrictEqual(await measure(20), { isLow: false, historyMiB: 4 })
+  assert.deepStrictEqual(await measure(20), { isLow: false, historyMiB: 5 })
 })
 
 it("refuses growth that a short history does not make room for, and stops waiting", async () => {
-  assert.deepStrictEqual(await measure(30, 50), { isLow: true, historyMiB: 4 })
+  assert.deepStrictEqual(await measure(30, 50), { isLow: true, historyMiB: 5 })
 })
 
-/**
- * An image has just replaced a log of this size. The store's history seems empty, but keeps the deleted log until a
- * checkpoint, 1.5 s after a cut. Returns the state half a second after one measurement.
- */
-const measureAfterImage = (logMiB: number): Promise<Record<"isLow" | "isLogDeleted" | "isCut", boolean>> =>
-  Effect.gen(function*() {
-    const clock = yield* Effect.clockWith(Effect.succeed)
-    let [revision, compactRevision, imageAt, freeAt] = [0, 0, Infinity, Infinity]
+it("does not hold up commands that are being refused already, and finds the room later", () =>
+  runForSeconds(Effect.gen(function*() {
+    const { room } = yield* makeDisk(20, 64)
+    room.isLow = true
+    yield* room.measure(20 * MiB)
+    assert.deepStrictEqual([room.isLow, yield* Clock.currentTimeMillis], [true, 0])
+    yield* Effect.sleep(checkpointMs)
+    yield* room.measure(20 * MiB)
+    assert.isFalse(room.isLow)
+  })))
+
+/** An image has just replaced a log of this size. Returns the state half a second after one measurement. */
+const measureAfterImage = (logMiB: number): Promise<Record<"isLow" | "isLogDeleted", boolean>> =>
+  runForSeconds(Effect.gen(function*() {
+    const { remove, room } = yield* makeDisk(logMiB, 0)
+    let [revision, imageAt] = [0, Infinity]
     const txn: ReturnType<FindBackend>["txn"] = ({ then }, _options, resume) => {
       revision++
       if ("set" in then![0]!) imageAt = revision
+      // The log is the last of the three ranges that are deleted after an image.
+      if (revision === imageAt + 3) remove(logMiB)
       resume(Exit.succeed({ succeeded: true, revision, responses: [{ deleted: 1 }] }) as never)
       return null
     }
-    const kv = {
-      compact: (upTo: number) =>
-        Effect.sync(() => {
-          compactRevision = upTo
-          // The log is the last of the three ranges that are deleted after an image.
-          if (upTo >= imageAt + 3) freeAt = clock.currentTimeMillisUnsafe() + 1500
-        }),
-      metrics: Effect.sync(() => ({
-        quotaBytes,
-        overlayBytes: 0,
-        stateUsedBytes: clock.currentTimeMillisUnsafe() < freeAt ? logMiB * MiB : 0,
-        store: { compactRevision, historyBytes: 0 }
-      }))
-    }
-    const room = new DiskRoom(kv as unknown as DistKv["Service"], () => 0)
     const parts = { room, leastLogBytes: MiB, run: () => Effect.undefined } as unknown as Parts
     const images = new ImageWriter(parts, new Fence(() => ({ txn }) as ReturnType<FindBackend>, room, 0), noImage)
     yield* Effect.forkChild(images.writeImages, { startImmediately: true })
     yield* images.startIfDue({ piece: 9, revision, bytes: logMiB * MiB }, { imageBytes: 0, keys: 0 } as RunnerStats)
     assert.strictEqual(revision, imageAt)
-    const measured = Effect.map(Effect.andThen(room.measure(0), Effect.sleep(500)), () => ({
-      isLow: room.isLow,
-      isLogDeleted: revision > imageAt,
-      isCut: compactRevision > 0
-    }))
-    return (yield* Effect.all([measured, TestClock.adjust("3 seconds")], { concurrency: 2 }))[0]
-  }).pipe(Effect.provide(TestClock.layer()), Effect.runPromise)
+    yield* room.measure(0)
+    yield* Effect.sleep(500)
+    return { isLow: room.isLow, isLogDeleted: revision > imageAt }
+  }))
 
 it("leaves a replaced log to the other voters for a while, if there is room", async () => {
-  assert.deepStrictEqual(await measureAfterImage(50), { isLow: false, isLogDeleted: false, isCut: false })
+  assert.deepStrictEqual(await measureAfterImage(50), { isLow: false, isLogDeleted: false })
 })
 
-it("frees a replaced log before it refuses commands, although the history seems short", async () => {
-  assert.deepStrictEqual(await measureAfterImage(90), { isLow: false, isLogDeleted: true, isCut: true })
+it("frees a replaced log before it refuses commands", async () => {
+  assert.deepStrictEqual(await measureAfterImage(90), { isLow: false, isLogDeleted: true })
 })

@@ -232,6 +232,7 @@ export class RedisCluster {
         channels,
         run,
         readLevel,
+        findHistorySpace: () => findNodeCalls(kv)!.historySpace,
         findInstantReads,
         wallMs: () => Math.floor(clock.currentTimeMillisUnsafe())
       }

@@ -89,8 +89,10 @@ export const withRedis = <Services>(
     const outageTimeoutMs = Duration.toMillis(plan.outageTimeout)
     const readLevel = (): number => findNodeCalls(kv)?.readLevel() ?? 0
     const findInstantReads = () => findNodeCalls(kv)?.instantReads
+    const findHistorySpace = () => findNodeCalls(kv)?.historySpace
+    const ofNode = { readLevel, findBackend, findHistorySpace, findInstantReads }
     const memory = { budget, capacity, maxMemory, machineBytes: totalmem() }
-    const parts = { ...memory, channels, run, readLevel, findBackend, findInstantReads, wallMs: () => Date.now() }
+    const parts = { ...memory, ...ofNode, channels, run, wallMs: () => Date.now() }
     const forClients = { stop, outageTimeoutMs, closeSubscribers: plan.closeSubscribers }
     const replica = yield* startReplica({ ...parts, ...forClients, pieceBytes, leastLogBytes }).pipe(
       Effect.provideService(DistKv, kv),

@@ -8,6 +8,7 @@ import { addExpectClose } from "../../ExpectClose.ts"
 import type { CallDurations } from "../Durations.ts"
 import type { NestedCall } from "../NestedTxns.ts"
 import type { ServedCopy } from "../RangeCopies.ts"
+import type { HistorySpace } from "./HistorySpace.ts"
 import type { InstantReads } from "./InstantReads.ts"
 import type { Replacement } from "./Replacement.ts"
 
@@ -27,6 +28,8 @@ export interface NodeCalls extends DirectCalls, ServerCalls {
   readonly readLevel: () => number
   /** A restricted service has none. */
   readonly instantReads?: InstantReads
+  /** A restricted service has none. */
+  readonly historySpace?: HistorySpace
   /** See `Backend`. A restricted service has none. */
   readonly compactRevision?: () => number
   /** See `Backend`. A restricted service has none. */

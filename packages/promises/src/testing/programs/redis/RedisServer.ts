@@ -69,6 +69,7 @@ const startOnNode = Effect.fnUntraced(function*(
     channels,
     run: makeRunner(owner),
     findBackend: followUnshed(kv, Effect.runForkWith(yield* Effect.context())),
+    findHistorySpace: () => findNodeCalls(kv)?.historySpace,
     findInstantReads: () => findNodeCalls(kv)?.instantReads,
     readLevel: () => findNodeCalls(kv)?.readLevel() ?? 0,
     wallMs: () => host.clock.currentTimeMillisUnsafe()

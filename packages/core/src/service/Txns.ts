@@ -35,6 +35,7 @@ import {
   type TxnResponse
 } from "../domain/Txn.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
+import { readStored } from "../node/readStored.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { answered, owned, refusedOutcome } from "../requests/Answers.ts"
 import { type Checked, checkTimeout, invalid } from "../requests/Checks.ts"
@@ -53,7 +54,6 @@ import { finishFirstLevel } from "./FinishUpgrade.ts"
 import { serveIndexRequest } from "./IndexCalls.ts"
 import { leastTtl, tooManyLeases } from "./LeaseCalls.ts"
 import { measured, workLimit } from "./LongReads.ts"
-import { readStored } from "./readStored.ts"
 import { withTime } from "./TimeLeft.ts"
 import { type Refused, refusedTxn, takenLease, tooLarge } from "./TxnRefusals.ts"
 

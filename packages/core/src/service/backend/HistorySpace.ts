@@ -2,8 +2,8 @@
 import { Effect } from "effect"
 import type { StorageFailed } from "../../DistKvError.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
+import { readStored } from "../../node/readStored.ts"
 import { historyToCut } from "../../store/keys/HistoryLimits.ts"
-import { readStored } from "../readStored.ts"
 
 export interface HistorySpace {
   /**

@@ -62,6 +62,8 @@ export class DiskRoom {
   /** When the store last refused data; null once it takes some again. */
   #refusedAt: number | null = null
   #allowanceLeft = allowanceBytes
+  /** The revision of the last deletion of pieces. */
+  #deletedAt = 0
 
   constructor(kv: DistKv["Service"], findHistory: () => HistorySpace | undefined, now: () => number) {
     this.#kv = kv
@@ -109,8 +111,8 @@ export class DiskRoom {
   }
 
   /**
-   * Shortens the history. Commands wait for the space only if they were not being refused already. One checkpoint shows
-   * what deleted pieces take, and another frees them, so the history is looked at again after each pause.
+   * Shortens the history. Commands wait for the space only if they were not being refused already. Pieces may be
+   * deleted during a pause, and a checkpoint may show other deleted values, so each pause is followed by another look.
    */
   readonly #makeRoom = Effect.fnUntraced(
     function*(this: DiskRoom, space: Space, nextImageBytes: number): Effect.fn.Return<Space, MeasureError> {
@@ -118,12 +120,9 @@ export class DiskRoom {
       const deadline = this.#now() + (this.isLow ? 0 : longestWaitMs)
       let mayCut = true
       while (space.roomToGrow <= 0) {
-        const history = this.#findHistory()
-        const revision: number | null = mayCut && history !== undefined
-          ? yield* history.findCut(space.forHistory)
-          : null
+        const revision: number | null = mayCut ? yield* this.#chooseCut(space) : null
         if (revision !== null) mayCut = yield* this.#cut(revision)
-        history?.checkpointSoon()
+        this.#findHistory()?.checkpointSoon()
         if (this.#now() >= deadline) break
         yield* Effect.sleep(pauseMs)
         space = yield* this.#readSpace(nextImageBytes)
@@ -132,12 +131,26 @@ export class DiskRoom {
     }
   )
 
+  /**
+   * The revision up to which the history should go; null if it may stay. Deleted pieces go however short the history
+   * is, or they could keep an empty key space from growing where other data leaves little room.
+   */
+  #chooseCut({ forHistory, metrics }: Space): Effect.Effect<number | null, StorageFailed> {
+    if (this.#deletedAt > (metrics.store?.compactRevision ?? Infinity)) return Effect.succeed(this.#deletedAt)
+    return this.#findHistory()?.findCut(forHistory) ?? Effect.succeed(null)
+  }
+
   /** Returns false if nothing was cut. */
   #cut(revision: number): Effect.Effect<boolean> {
     return Effect.matchEffect(this.#kv.compact(revision, { timeout: probeMs }), {
       onSuccess: () => Effect.succeed(true),
       onFailure: ({ _tag }) => Effect.as(Effect.logInfo(`the history was not shortened for Redis (${_tag})`), false)
     })
+  }
+
+  /** Pieces were deleted at this revision, and the history holds them until it is cut there. */
+  noteDeletion(revision: number): void {
+    this.#deletedAt = revision
   }
 
   /** The store has refused a write of this size. Returns whether it may be tried again with the allowance. */

@@ -100,7 +100,12 @@ export class Fence {
   /** Deletes in steps, from the first key on. `limit` is the size of a step. */
   deleteRange(from: string, to: string, limit: number): Effect.Effect<unknown, CommitError> {
     const step = Effect.suspend(() => this.#commit({ guards: [], ops: [Op.deleteRange({ from, to, limit })] }))
-    return Effect.repeat(step, { while: ({ responses }) => (responses[0] as { deleted: number }).deleted === limit })
+    const counted = Effect.map(step, ({ responses, revision }) => {
+      const { deleted } = responses[0] as { deleted: number }
+      if (deleted > 0) this.#room.noteDeletion(revision)
+      return deleted
+    })
+    return Effect.repeat(counted, { while: (deleted) => deleted === limit })
   }
 
   #commit({ guards, ops: then }: Write): Effect.Effect<TxnResult, CommitError> {

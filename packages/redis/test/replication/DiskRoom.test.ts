@@ -17,6 +17,7 @@ const [quotaBytes, checkpointMs] = [100 * MiB, 700]
 interface Disk {
   readonly room: DiskRoom
   readonly countHistory: () => number
+  readonly isCut: () => boolean
   /** Moves so many MiB from the data to the history. */
   readonly remove: (count: number) => void
 }
@@ -47,6 +48,7 @@ const makeDisk = Effect.fnUntraced(function*(dataMiB: number, revision: number):
   return {
     room: new DiskRoom(kv as unknown as DistKv["Service"], () => history, now),
     countHistory: () => revision - compactRevision,
+    isCut: () => compactRevision > 0,
     remove: (count) => void ([dataMiB, revision] = [dataMiB - count, revision + count])
   }
 })
@@ -93,9 +95,9 @@ it("does not hold up commands that are being refused already, and finds the room
   })))
 
 /** An image has just replaced a log of this size. Returns the state half a second after one measurement. */
-const measureAfterImage = (logMiB: number): Promise<Record<"isLow" | "isLogDeleted", boolean>> =>
+const measureAfterImage = (logMiB: number): Promise<Record<"isLow" | "isLogDeleted" | "isCut", boolean>> =>
   runForSeconds(Effect.gen(function*() {
-    const { remove, room } = yield* makeDisk(logMiB, 0)
+    const { isCut, remove, room } = yield* makeDisk(logMiB, 0)
     let [revision, imageAt] = [0, Infinity]
     const txn: ReturnType<FindBackend>["txn"] = ({ then }, _options, resume) => {
       revision++
@@ -112,13 +114,13 @@ const measureAfterImage = (logMiB: number): Promise<Record<"isLow" | "isLogDelet
     assert.strictEqual(revision, imageAt)
     yield* room.measure(0)
     yield* Effect.sleep(500)
-    return { isLow: room.isLow, isLogDeleted: revision > imageAt }
+    return { isLow: room.isLow, isLogDeleted: revision > imageAt, isCut: isCut() }
   }))
 
 it("leaves a replaced log to the other voters for a while, if there is room", async () => {
-  assert.deepStrictEqual(await measureAfterImage(50), { isLow: false, isLogDeleted: false })
+  assert.deepStrictEqual(await measureAfterImage(50), { isLow: false, isLogDeleted: false, isCut: false })
 })
 
 it("frees a replaced log before it refuses commands", async () => {
-  assert.deepStrictEqual(await measureAfterImage(90), { isLow: false, isLogDeleted: true })
+  assert.deepStrictEqual(await measureAfterImage(90), { isLow: false, isLogDeleted: true, isCut: true })
 })

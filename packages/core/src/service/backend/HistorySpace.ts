@@ -11,7 +11,7 @@ export interface HistorySpace {
    * Unlike the metric `historyBytes`, this counts the values that were deleted or replaced, from their checkpoint on.
    */
   readonly findCut: (keptBytes: number) => Effect.Effect<number | null, StorageFailed>
-  /** Only a checkpoint frees the space of a compaction, and other writes can postpone it for seconds. */
+  /** Asks for an early checkpoint. Only that frees the space of a compaction, and other writes can postpone it. */
   readonly checkpointSoon: () => void
 }
 

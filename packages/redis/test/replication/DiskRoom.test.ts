@@ -18,6 +18,7 @@ interface Disk {
   readonly room: DiskRoom
   readonly countHistory: () => number
   readonly isCut: () => boolean
+  readonly isCheckpointDue: () => boolean
   /** Moves so many MiB from the data to the history. */
   readonly remove: (count: number) => void
 }
@@ -49,6 +50,7 @@ const makeDisk = Effect.fnUntraced(function*(dataMiB: number, revision: number):
     room: new DiskRoom(kv as unknown as DistKv["Service"], () => history, now),
     countHistory: () => revision - compactRevision,
     isCut: () => compactRevision > 0,
+    isCheckpointDue: () => dueAt < Infinity,
     remove: (count) => void ([dataMiB, revision] = [dataMiB - count, revision + count])
   }
 })
@@ -92,6 +94,14 @@ it("does not hold up commands that are being refused already, and finds the room
     yield* Effect.sleep(checkpointMs)
     yield* room.measure(20 * MiB)
     assert.isFalse(room.isLow)
+  })))
+
+it("asks for no checkpoint while commands are being refused and nothing can be cut", () =>
+  runForSeconds(Effect.gen(function*() {
+    const { isCheckpointDue, room } = yield* makeDisk(90, 0)
+    room.isLow = true
+    yield* room.measure(0)
+    assert.deepStrictEqual([room.isLow, isCheckpointDue()], [true, false])
   })))
 
 /** An image has just replaced a log of this size. Returns the state half a second after one measurement. */

@@ -48,6 +48,24 @@ it("a start that fails, times out or is aborted leaves its directory and ports f
   assert.isNull((await (await openForTest({ ...replica, awaitReady: false })).status()).clusterId)
 })
 
+it("a start on a full disk warns of what it waits for, and one that does not wait can delete keys", async () => {
+  const dataDir = makeDirectory()
+  const roomy = await openForTest({ ...quick, dataDir })
+  await roomy.set("a", "1")
+  await roomy.close()
+
+  const full = { ...quick, dataDir, diskReserveBytes: 2 ** 52 }
+  for (const options of [full, { ...full, dataDir: makeDirectory() }]) {
+    const controller = new AbortController()
+    const log = ({ message }: LogEntry) => {
+      if (/^waiting for the store: .*disk is full.*lower the disk reserve/.test(message)) controller.abort()
+    }
+    await rejection("Aborted", open({ ...options, log, logLevel: "warn", signal: controller.signal, timeout: "20s" }))
+  }
+  const kv = await openForTest({ ...full, awaitReady: false })
+  assert.isTrue((await kv.delete("a")).deleted)
+}, 60_000)
+
 it("options that would be ignored are refused", async () => {
   const dataDir = makeDirectory()
   const refusals = [

@@ -22,12 +22,13 @@ const quietMs = 2000
 /** The least time that a node gets to answer, however short the timeout is. */
 const answerMs = 500
 
+/** The first that applies is reported. The disk comes early, since it can be the cause of those below. */
 const lacks: Readonly<Record<keyof Readiness, string>> = {
   open: "the node is closing",
+  storage: "the node's disk is full, has stalled or has failed; if it is full, add space or lower the disk reserve",
   member: "the node is not a member of a cluster",
   leader: "the cluster has no leader",
   applied: "the node is catching up",
-  storage: "the node's disk is full, has stalled or has failed",
   voters: "a voter has to be replaced first"
 }
 
@@ -81,7 +82,8 @@ export const awaitReadyOver = Effect.fnUntraced(function*(
     if (at - began >= limit) return yield* new NoLeader({ message: `the store was not ready in time: ${reason}` })
     if (reason !== said.reason && at - said.at >= quietMs) {
       said = { reason, at }
-      yield* Effect.logInfo(`waiting for the store: ${reason}`)
+      // Trouble with the disk is a warning, because it needs an operator, and `open` shows only warnings by default.
+      yield* (reason.startsWith(lacks.storage) ? Effect.logWarning : Effect.logInfo)(`waiting for the store: ${reason}`)
     }
     // A remote node may come back. A node of this process that has stopped does not.
     yield* Result.isFailure(status)

@@ -25,7 +25,8 @@ const answerMs = 500
 /** The first that applies is reported. The disk comes early, since it can be the cause of those below. */
 const lacks: Readonly<Record<keyof Readiness, string>> = {
   open: "the node is closing",
-  storage: "the node's disk is full, has stalled or has failed; if it is full, add space or lower the disk reserve",
+  storage: "the node's disk is full, has stalled or has failed; " +
+    "if it is full, add space, delete keys, raise the quota or lower the disk reserve",
   member: "the node is not a member of a cluster",
   leader: "the cluster has no leader",
   applied: "the node is catching up",

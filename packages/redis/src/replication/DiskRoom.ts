@@ -122,7 +122,8 @@ export class DiskRoom {
       while (space.roomToGrow <= 0) {
         const revision: number | null = mayCut ? yield* this.#chooseCut(space) : null
         if (revision !== null) mayCut = yield* this.#cut(revision)
-        // Commands may be refused for hours, and then only a cut is worth an early checkpoint.
+        // Commands may be refused for hours, so only a cut then gets an early checkpoint. Values that others delete
+        // meanwhile show at the next regular one.
         if (revision !== null || !this.isLow) this.#findHistory()?.checkpointSoon()
         if (this.#now() >= deadline) break
         yield* Effect.sleep(pauseMs)

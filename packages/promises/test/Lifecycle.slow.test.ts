@@ -62,8 +62,9 @@ it("a start on a full disk warns of what it waits for, and one that does not wai
     }
     await rejection("Aborted", open({ ...options, log, logLevel: "warn", signal: controller.signal, timeout: "20s" }))
   }
-  const kv = await openForTest({ ...full, awaitReady: false })
-  assert.isTrue((await kv.delete("a")).deleted)
+  // A node that left the first elections to others would take at least three such timeouts.
+  const kv = await openForTest({ ...full, awaitReady: false, electionTimeout: "10s" })
+  assert.isTrue((await kv.delete("a", { timeout: "20s" })).deleted)
 }, 60_000)
 
 it("options that would be ignored are refused", async () => {

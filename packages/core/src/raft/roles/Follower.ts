@@ -317,7 +317,8 @@ export class Follower implements RoleBehaviour {
     // With a stuck disk, this node could acknowledge nothing as leader.
     if (!node.ownMembership.mayCampaign || node.closing || node.diskIsStuckFor(node.parts.electionTimeout)) return
     // With a full disk or a long backlog, another node should lead. After a while a poor leader is better than none.
-    if ((node.diskSpace.isFull || node.applying.isBehind()) && ++this.deferred < 4) return
+    const isPoorLeader = node.diskSpace.isFull || node.applying.isBehind()
+    if (isPoorLeader && !node.ownMembership.isSoleVoter && ++this.deferred < 4) return
     node.turn.become("Candidate")
   }
 }

@@ -62,10 +62,14 @@ it("a start on a full disk warns of what it waits for, and one that does not wai
     }
     await rejection("Aborted", open({ ...options, log, logLevel: "warn", signal: controller.signal, timeout: "20s" }))
   }
-  // A node that left the first elections to others would take at least three such timeouts.
-  const kv = await openForTest({ ...full, awaitReady: false, electionTimeout: "10s" })
-  assert.isTrue((await kv.delete("a", { timeout: "20s" })).deleted)
-}, 60_000)
+  // A node that left the first elections to others would take three such timeouts. There are many starts, because only
+  // about half of them measure the disk before the first election.
+  for (let i = 0; i < 20; i++) {
+    const kv = await openForTest({ ...full, awaitReady: false, electionTimeout: "10s" })
+    assert.strictEqual((await kv.delete("a", { timeout: "20s" })).deleted, i === 0)
+    await kv.close()
+  }
+}, 120_000)
 
 it("options that would be ignored are refused", async () => {
   const dataDir = makeDirectory()

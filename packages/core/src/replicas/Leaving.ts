@@ -17,7 +17,7 @@ import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { isQuorum } from "../raft/rules/Quorum.ts"
-import { mustGiveUpVote } from "./NeededVote.ts"
+import { listReturned, mustGiveUpVote } from "./NeededVote.ts"
 
 /** The longest waits, in election timeouts. */
 const waits = {
@@ -127,6 +127,8 @@ const waitForOthers = Effect.fnUntraced(function*(
       inAll: (clock() - began) / electionTimeout,
       sinceChange: (clock() - changed.at) / electionTimeout
     }
+    // The finding is kept, because another leader would copy the outdated note into its own term.
+    if (replica.returned.length === 0) replica.returned = listReturned(state, replica)
     const mustWait = replica.ephemeral
       ? awaitsRelease(state, replica, elapsed, hasBucket)
       : awaitsShrinking(state, replica, elapsed) || awaitsSuccessor(state, replica, elapsed)

@@ -16,14 +16,27 @@ import type { NodeState } from "../raft/roles/NodeState.ts"
 import { isQuorum } from "../raft/rules/Quorum.ts"
 import { mustShrink, type VoterState } from "../raft/rules/Shrinking.ts"
 
+/**
+ * The voters that are noted as closed, but have returned since. After a stop of all, the note is older than this
+ * process, and the new leader corrects it only with a later heartbeat, which a stall can prevent.
+ */
+export const listReturned = (
+  { log, membership, memberships }: NodeState,
+  { firstLed }: ReplicaState
+): ReadonlyArray<string> =>
+  firstLed !== null && (log.termAt(memberships.index) ?? log.base.term) < firstLed.term
+    ? listClosed(membership).filter((id) => firstLed.connected.has(id))
+    : []
+
 /** True if the voters that stay may have a quorum only once a leader has taken this node's vote, and one would. */
-export const mustGiveUpVote = (node: NodeState, { mayShrink, reply }: ReplicaState): boolean => {
+export const mustGiveUpVote = (node: NodeState, { mayShrink, reply, returned }: ReplicaState): boolean => {
   const { id, leader, leadership, membership, parts: { transport }, term } = node
   const [connected, noted] = [listConnected(node), listClosed(membership)]
   const hasReply = reply?.term === term && leader !== null && connected.has(leader)
   // A leader that takes votes notes a close before it replies.
   if (!node.isVoter || (!noted.includes(id) && (hasReply || !mayShrink))) return false
-  const closing = [id, ...noted, ...leadership?.departures.closing ?? reply?.closing ?? []]
+  const closed = noted.filter((voter) => !returned.includes(voter))
+  const closing = [id, ...closed, ...leadership?.departures.closing ?? reply?.closing ?? []]
   const findState = (voter: NodeId): VoterState => {
     if (closing.includes(voter)) return connected.has(voter) ? "closing" : "closed"
     return !connected.has(voter) && transport.meetings?.isDown?.(voter) === true ? "lost" : "staying"

@@ -72,6 +72,50 @@ it.each([true, false])("a voter that stalls as it closes learns of another close
   assertServes(replicas, stays, "after both closes")
 })
 
+/** Closes the replicas, each `gapMs` after the one before, and returns the time until all have ended. */
+const stopAll = (replicas: ReplicaWorld, gapMs: number): number => {
+  const { all, now: began } = replicas
+  all.forEach((node, i) => replicas.world.after(i * gapMs, () => node.close()))
+  replicas.until("the end of the closes", () => all.every(({ isRunning }) => !isRunning), 40 * T)
+  return replicas.now - began
+}
+
+/** Replicas that have all stopped and started again, `afterMs` after their first election. */
+const restart = (count: number, gapMs: number, afterMs: number): ReplicaWorld => {
+  const replicas = start(count)
+  stopAll(replicas, gapMs)
+  for (const node of replicas.all) node.start()
+  for (const end = replicas.now + 40 * T; replicas.leader == null && replicas.now < end;) replicas.run(1)
+  replicas.run(afterMs)
+  return replicas
+}
+
+// fails-with: trusts-an-outdated-note, forgets-an-outdated-note
+it.each([2, 3].flatMap((count) => ["leader", "follower"].map((role) => [count, role] as const)))(
+  "right after a stop of all %i, the others close and leave a quorum to the %s, whoever stalls",
+  (count, role) => {
+    for (const [gapMs, afterMs] of [[0, 5], [0, 120], [300, 5], [300, 30]] as const) {
+      for (const stalls of [0, 1]) {
+        const replicas = restart(count, gapMs, afterMs)
+        const pair = chooseByRole(replicas, role)
+        const [stays] = pair
+        stall(replicas, pair[stalls]!, 1, 3 * T)
+        for (const node of replicas.all) if (node.id !== stays) node.close()
+        replicas.run(20 * T)
+        assertServes(replicas, stays, `${afterMs} ms after the election, with a stall of ${pair[stalls]}`)
+      }
+    }
+  }
+)
+
+it.each([2, 3])("a second stop of all %i does not wait for the silent addresses of those that have ended", (count) => {
+  for (const [gapMs, afterMs] of [[0, 5], [0, 120], [300, 5], [300, 120], [300, 3 * T]] as const) {
+    const replicas = restart(count, gapMs, afterMs)
+    replicas.network.answersForDead = false
+    assert.isBelow(stopAll(replicas, gapMs), 6 * T, `${afterMs} ms after the election, ${gapMs} ms apart`)
+  }
+})
+
 // fails-with: waits-for-a-dead-voter
 it.each(["leader", "follower"])("the %s of two does not wait for a voter whose address refuses it", (role) => {
   const replicas = start(2)

@@ -14,7 +14,8 @@ it("their cluster becomes whole after faults, with all acknowledged writes", () 
 })
 
 it("orderly stops in any order lose neither the quorum nor a write", () => {
-  for (const seed of [1, 2, 3]) assert.isAbove(simulateDeployments(seed).acknowledged, 5)
+  // In the last one, a voter closes and stalls right after a stop of all.
+  for (const seed of [1, 2, 3, 213_923_021]) assert.isAbove(simulateDeployments(seed).acknowledged, 5)
 })
 
 it("the audit waits for a power cut that comes after the last deployment", () => {

@@ -29,10 +29,14 @@ export interface ReplicaState extends ReplicaSettings {
   declinedVote: boolean
   /** What other replicas have said of their disks (`Disks.ts`). */
   readonly disks: Map<NodeId, DiskKind>
+  /** The first term in which this process has known a leader, and the nodes that it reached at that moment. */
+  firstLed: { readonly term: Term; readonly connected: ReadonlySet<string> } | null
   /** True while the node closes, or expects to. */
   isLeaving: boolean
   /** The number of closes and signals that `isLeaving` stands for. */
   reasonsToLeave: number
+  /** The voters whose note as closed was found outdated during this close (`replicas/NeededVote.ts`). */
+  returned: ReadonlyArray<string>
   /** The last leader that was told of that: its term, and the first and last time (milliseconds, monotonic). */
   told: { readonly term: Term; readonly at: number; readonly lastAt: number } | null
   /** The latest reply to that. */

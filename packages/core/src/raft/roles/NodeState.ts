@@ -34,6 +34,7 @@ import type { MembershipLog } from "../membership/MembershipLog.ts"
 import { OwnMembership, type OwnMembershipParts } from "../membership/OwnMembership.ts"
 import { PendingChanges } from "../membership/PendingChanges.ts"
 import type { ReplicaState } from "../membership/ReplicaState.ts"
+import { listConnected } from "../membership/Upkeep.ts"
 import { PendingReads } from "../reads/PendingReads.ts"
 import { SnapshotReceiving } from "../snapshots/SnapshotReceiving.ts"
 import type { SnapshotTasks } from "../snapshots/SnapshotTasks.ts"
@@ -279,6 +280,7 @@ export class NodeState {
     if (leader !== null) {
       if (this.term !== this.lastLedTerm) this.counters.leaderChanges++
       this.lastLedTerm = this.term
+      if (this.replica !== null) this.replica.firstLed ??= { term: this.term, connected: listConnected(this) }
       this.earlyElection.end()
       this.writes.forwarded.beginAnew()
       this.recoverRequests()

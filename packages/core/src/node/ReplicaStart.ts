@@ -6,6 +6,7 @@ import { isWildcardAddress } from "../domain/HostPort.ts"
 import { type Address, type Identity, noPledge } from "../domain/Identity.ts"
 import { LogStore } from "../ports/LogStore.ts"
 import type { OpenTransport } from "../ports/Transport.ts"
+import { RecentPeers } from "../raft/membership/RecentPeers.ts"
 import type { ReplicaSettings, ReplicaState } from "../raft/membership/ReplicaState.ts"
 
 const invalid = (message: string): Effect.Effect<never, InvalidRequest> => Effect.fail(new InvalidRequest({ message }))
@@ -46,6 +47,7 @@ export const makeReplicaState = (settings: ReplicaSettings, identity: Identity, 
   declinedVote: identity.declinedVote === true,
   disks: new Map(),
   firstLed: null,
+  recentPeers: new RecentPeers(),
   isLeaving: false,
   reasonsToLeave: 0,
   returned: [],

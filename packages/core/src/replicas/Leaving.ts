@@ -13,6 +13,7 @@ import { voterIds } from "../domain/Membership.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { mayVote, shrinksUnderOldLeader } from "../raft/membership/Announcing.ts"
 import { findDisk } from "../raft/membership/Disks.ts"
+import { stallMs } from "../raft/membership/RecentPeers.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
@@ -34,9 +35,6 @@ const waits = {
   /** For the close that a signal has announced. */
   close: 60
 }
-
-/** A voter whose vote must go waits at least so long, in milliseconds. A short election timeout shortens no stall. */
-const stallMs = 16_000
 
 /** The times since the close began, and since the last change of the membership, in election timeouts. */
 interface Elapsed {

@@ -5,7 +5,7 @@
  * its leadership, and afterwards takes the others for gone. If this voter left then, that one would have no quorum.
  *
  * Invariant (I146): a silent voter counts as one that stays, unless it has said that it closes, or its address refuses
- * connections.
+ * connections. So does a learner that was reached lately.
  */
 import type { NodeId } from "../domain/Identity.ts"
 import { voterIds } from "../domain/Membership.ts"
@@ -28,8 +28,22 @@ export const listReturned = (
     ? listClosed(membership).filter((id) => firstLed.connected.has(id))
     : []
 
+/** True if all voters close, and a stall keeps a learner that stays from taking over. */
+const awaitsLearner = (node: NodeState, { recentPeers }: ReplicaState, closing: ReadonlyArray<string>): boolean => {
+  const { membership, parts: { clock, transport } } = node
+  const connected = listConnected(node)
+  const mayRun = (id: NodeId): boolean => connected.has(id) || transport.meetings?.isDown?.(id) !== true
+  const learners = membership.members.filter(({ id, standing }) =>
+    standing === "joining" && !closing.includes(id) &&
+    (connected.has(id) || (mayRun(id) && recentPeers.mayReturn(id, clock())))
+  )
+  const canTakeOver = learners.some(({ id }) => connected.has(id)) && isQuorum(membership, (id) => connected.has(id))
+  return learners.length > 0 && !canTakeOver && isQuorum(membership, mayRun)
+}
+
 /** True if the voters that stay may have a quorum only once a leader has taken this node's vote, and one would. */
-export const mustGiveUpVote = (node: NodeState, { mayShrink, reply, returned }: ReplicaState): boolean => {
+export const mustGiveUpVote = (node: NodeState, replica: ReplicaState): boolean => {
+  const { mayShrink, reply, returned } = replica
   const { id, leader, leadership, membership, parts: { transport }, term } = node
   const [connected, noted] = [listConnected(node), listClosed(membership)]
   const hasReply = reply?.term === term && leader !== null && connected.has(leader)
@@ -42,6 +56,7 @@ export const mustGiveUpVote = (node: NodeState, { mayShrink, reply, returned }: 
     return !connected.has(voter) && transport.meetings?.isDown?.(voter) === true ? "lost" : "staying"
   }
   const states = voterIds(membership).map(findState)
+  if (!states.includes("staying") && awaitsLearner(node, replica, closing)) return true
   if ((hasReply || leadership !== null) && isQuorum(membership, (voter) => connected.has(voter))) {
     return mustShrink(states)
   }

@@ -119,6 +119,7 @@ class Replica {
       const log = makeReportLog(state)
       const round = Effect.gen({ self: this }, function*() {
         wake.closeUnsafe()
+        replica.recentPeers.noteConnected(listConnected(state), state.parts.clock())
         yield* nonVoter.step()
         yield* this.refresh(survey)
         this.findOwnAddress(survey)

@@ -1,7 +1,7 @@
 /** A replica's event loop is blocked while a voter closes whose vote must go (I146). */
 import { type ReplicaWorld, type ReplicaWorldOptions, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
-import { followerOf, wholeCluster } from "./worlds.ts"
+import { followerOf, sparesOf, wholeCluster } from "./worlds.ts"
 
 const start = (count: number, options: ReplicaWorldOptions = {}): ReplicaWorld => {
   const replicas = wholeCluster(count, { ...(count === 2 ? { expect: 2 } : { omitsExpect: true }), ...options })
@@ -82,7 +82,7 @@ const stopAll = (replicas: ReplicaWorld, gapMs: number): number => {
 
 /** Replicas that have all stopped and started again, `afterMs` after their first election. */
 const restart = (count: number, gapMs: number, afterMs: number): ReplicaWorld => {
-  const replicas = start(count)
+  const replicas = start(count, { seed: gapMs + afterMs })
   stopAll(replicas, gapMs)
   for (const node of replicas.all) node.start()
   for (const end = replicas.now + 40 * T; replicas.leader == null && replicas.now < end;) replicas.run(1)
@@ -94,7 +94,7 @@ const restart = (count: number, gapMs: number, afterMs: number): ReplicaWorld =>
 it.each([2, 3].flatMap((count) => ["leader", "follower"].map((role) => [count, role] as const)))(
   "right after a stop of all %i, the others close and leave a quorum to the %s, whoever stalls",
   (count, role) => {
-    for (const [gapMs, afterMs] of [[0, 5], [0, 120], [300, 5], [300, 30]] as const) {
+    for (const [gapMs, afterMs] of [[0, 5], [0, 120], [300, 5], [300, 30], [300, 60], [300, 120]] as const) {
       for (const stalls of [0, 1]) {
         const replicas = restart(count, gapMs, afterMs)
         const pair = chooseByRole(replicas, role)
@@ -115,6 +115,39 @@ it.each([2, 3])("a second stop of all %i does not wait for the silent addresses 
     assert.isBelow(stopAll(replicas, gapMs), 6 * T, `${afterMs} ms after the election, ${gapMs} ms apart`)
   }
 })
+
+// fails-with: voters-abandon-a-learner, stalled-learner-is-forgotten
+it.each(["learner", "leader", "follower"])(
+  "all voters close, and leave a quorum to a learner if the %s stalls",
+  (who) => {
+    for (const [i, atMs] of [-2500, -500, 1, 150, 450].entries()) {
+      const replicas = start(4)
+      replicas.network.answersForDead = i % 2 === 0
+      replicas.run(3 * T)
+      const learner = sparesOf(replicas)[0]!
+      stall(replicas, who === "learner" ? learner : chooseByRole(replicas, who)[0], 3 * T + atMs, 4 * T)
+      replicas.run(3 * T)
+      for (const id of replicas.voters) replicas.node(id).close()
+      replicas.run(20 * T)
+      assertServes(replicas, learner, `after a stall at ${atMs} ms`)
+    }
+  }
+)
+
+// fails-with: waits-for-an-ended-learner
+it.each([["has just ended", "crash", 0], ["has long been silent", "pause", 20 * T]] as const)(
+  "a stop of all voters does not wait for a learner that %s",
+  (_, fault, agoMs) => {
+    const replicas = start(4)
+    replicas.network.answersForDead = false
+    replicas.run(3 * T)
+    replicas.node(sparesOf(replicas)[0]!)[fault]()
+    replicas.run(agoMs)
+    const began = replicas.now
+    replicas.close(...replicas.voters)
+    assert.isBelow(replicas.now - began, 4 * T)
+  }
+)
 
 // fails-with: waits-for-a-dead-voter
 it.each(["leader", "follower"])("the %s of two does not wait for a voter whose address refuses it", (role) => {

@@ -14,8 +14,10 @@ it("their cluster becomes whole after faults, with all acknowledged writes", () 
 })
 
 it("orderly stops in any order lose neither the quorum nor a write", () => {
-  // In the last one, a voter closes and stalls right after a stop of all.
-  for (const seed of [1, 2, 3, 213_923_021]) assert.isAbove(simulateDeployments(seed).acknowledged, 5)
+  // The large seeds have a stall during a close: right after a stop of all, or while only a learner stays.
+  for (const seed of [1, 2, 3, 213_923_021, 700_217, 800_189, 900_341]) {
+    assert.isAbove(simulateDeployments(seed).acknowledged, 5)
+  }
 })
 
 it("the audit waits for a power cut that comes after the last deployment", () => {

@@ -4,6 +4,7 @@ import type { ReplicaStatus } from "../../DistKvStatus.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { DiskKind, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { Term } from "../../domain/Position.ts"
+import type { RecentPeers } from "./RecentPeers.ts"
 
 export interface ReplicaSettings {
   /** The `host:port` to look at. Empty for a node that only has a secret. */
@@ -31,6 +32,7 @@ export interface ReplicaState extends ReplicaSettings {
   readonly disks: Map<NodeId, DiskKind>
   /** The first term in which this process has known a leader, and the nodes that it reached at that moment. */
   firstLed: { readonly term: Term; readonly connected: ReadonlySet<string> } | null
+  readonly recentPeers: RecentPeers
   /** True while the node closes, or expects to. */
   isLeaving: boolean
   /** The number of closes and signals that `isLeaving` stands for. */

@@ -14,6 +14,7 @@ export const takeBackgroundEvent = (node: NodeState, event: BackgroundEvent): vo
     case "GoOn":
       return node.turn.wentOn()
     case "LinkClosed":
+      node.replica?.recentPeers.noteClosedLink(event.peer, node.now + 2 * node.parts.electionTimeout)
       return node.earlyElection.linkClosed(event.peer)
     case "LinkOpened":
       if (event.peer === node.leader) node.recoverRequests()

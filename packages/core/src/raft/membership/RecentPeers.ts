@@ -1,0 +1,27 @@
+/**
+ * The peers that this node has reached lately. A learner that is silent now may only have stalled, whereas one that has
+ * long been gone must not hold up a close (`replicas/NeededVote.ts`). All times are milliseconds of the monotonic clock.
+ */
+import type { NodeId } from "../../domain/Identity.ts"
+
+/** The longest stall that a closing voter outlasts. A short election timeout shortens no stall. */
+export const stallMs = 16_000
+
+export class RecentPeers {
+  private readonly expectedUntil = new Map<NodeId, number>()
+
+  /** Called every few seconds. */
+  noteConnected(connected: ReadonlySet<NodeId>, now: number): void {
+    for (const [id, until] of this.expectedUntil) if (until <= now) this.expectedUntil.delete(id)
+    for (const id of connected) this.expectedUntil.set(id, now + stallMs)
+  }
+
+  /** The peer has ended, or has dropped its link because this node has stalled. In that case it is back by `dialedBy`. */
+  noteClosedLink(id: NodeId, dialedBy: number): void {
+    this.expectedUntil.set(id, Math.min(dialedBy, this.expectedUntil.get(id) ?? 0))
+  }
+
+  mayReturn(id: NodeId, now: number): boolean {
+    return now < (this.expectedUntil.get(id) ?? 0)
+  }
+}

@@ -1,5 +1,5 @@
 /** A replica's event loop is blocked while a voter closes whose vote must go (I146). */
-import { type ReplicaWorld, type ReplicaWorldOptions, T } from "@distkv/simulator/internal"
+import { ClosedLinks, type ReplicaWorld, type ReplicaWorldOptions, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { followerOf, sparesOf, wholeCluster } from "./worlds.ts"
 
@@ -81,8 +81,8 @@ const stopAll = (replicas: ReplicaWorld, gapMs: number): number => {
 }
 
 /** Replicas that have all stopped and started again, `afterMs` after their first election. */
-const restart = (count: number, gapMs: number, afterMs: number): ReplicaWorld => {
-  const replicas = start(count, { seed: gapMs + afterMs })
+const restart = (count: number, gapMs: number, afterMs: number, seed = 1): ReplicaWorld => {
+  const replicas = start(count, { seed })
   stopAll(replicas, gapMs)
   for (const node of replicas.all) node.start()
   for (const end = replicas.now + 40 * T; replicas.leader == null && replicas.now < end;) replicas.run(1)
@@ -94,15 +94,17 @@ const restart = (count: number, gapMs: number, afterMs: number): ReplicaWorld =>
 it.each([2, 3].flatMap((count) => ["leader", "follower"].map((role) => [count, role] as const)))(
   "right after a stop of all %i, the others close and leave a quorum to the %s, whoever stalls",
   (count, role) => {
-    for (const [gapMs, afterMs] of [[0, 5], [0, 120], [300, 5], [300, 30], [300, 60], [300, 120]] as const) {
+    // The seed decides who leads, and so whether the new leader is noted as closed.
+    for (let seed = 310; seed < 322; seed++) {
+      const [gapMs, afterMs] = [seed % 4 === 0 ? 0 : 300, [5, 30, 120][seed % 3]!]
       for (const stalls of [0, 1]) {
-        const replicas = restart(count, gapMs, afterMs)
+        const replicas = restart(count, gapMs, afterMs, seed)
         const pair = chooseByRole(replicas, role)
         const [stays] = pair
         stall(replicas, pair[stalls]!, 1, 3 * T)
         for (const node of replicas.all) if (node.id !== stays) node.close()
         replicas.run(20 * T)
-        assertServes(replicas, stays, `${afterMs} ms after the election, with a stall of ${pair[stalls]}`)
+        assertServes(replicas, stays, `seed ${seed}, with a stall of ${pair[stalls]}`)
       }
     }
   }
@@ -141,6 +143,7 @@ it.each([["has just ended", "crash", 0], ["has long been silent", "pause", 20 * 
     const replicas = start(4)
     replicas.network.answersForDead = false
     replicas.run(3 * T)
+    ClosedLinks.of(replicas).killShare = 1
     replicas.node(sparesOf(replicas)[0]!)[fault]()
     replicas.run(agoMs)
     const began = replicas.now

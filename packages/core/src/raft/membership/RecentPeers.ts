@@ -1,6 +1,6 @@
 /**
  * The peers that this node has reached lately. A learner that is silent now may only have stalled, whereas one that has
- * long been gone must not hold up a close (`replicas/NeededVote.ts`). All times are milliseconds of the monotonic clock.
+ * long been gone must not hold up a close (`replicas/NeededVote.ts`). Times are milliseconds, monotonic.
  */
 import type { NodeId } from "../../domain/Identity.ts"
 
@@ -16,7 +16,7 @@ export class RecentPeers {
     for (const id of connected) this.expectedUntil.set(id, now + stallMs)
   }
 
-  /** The peer has ended, or has dropped its link because this node has stalled. In that case it is back by `dialedBy`. */
+  /** The peer has ended, or has dropped its link because this node has stalled. Then it is back by `dialedBy`. */
   noteClosedLink(id: NodeId, dialedBy: number): void {
     this.expectedUntil.set(id, Math.min(dialedBy, this.expectedUntil.get(id) ?? 0))
   }

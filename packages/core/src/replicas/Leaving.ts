@@ -12,13 +12,12 @@ import type { NodeId } from "../domain/Identity.ts"
 import { voterIds } from "../domain/Membership.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { mayVote, shrinksUnderOldLeader } from "../raft/membership/Announcing.ts"
-import { findDisk } from "../raft/membership/Disks.ts"
 import { stallMs } from "../raft/membership/RecentPeers.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { isQuorum } from "../raft/rules/Quorum.ts"
-import { listReturned, mustGiveUpVote } from "./NeededVote.ts"
+import { listReturned, maySucceed, mustGiveUpVote } from "./NeededVote.ts"
 
 /** The longest waits, in election timeouts. */
 const waits = {
@@ -80,11 +79,8 @@ const awaitsSuccessor = (node: NodeState, replica: ReplicaState, { inAll, sinceC
   if (!isKnown && !node.ownMembership.isSoleVoter) return true
   if (!mayVote(node, id)) return false
   if (node.leadership?.departures.isAwaited ?? shrinksUnderOldLeader(node)) return true
-  const maySucceed = (other: NodeId): boolean => replica.disk !== "lasting" || findDisk(node, other) !== "fleeting"
   return memberships.isChanging || voters.length > (membership.upkeep?.expect ?? 0) ||
-    membership.members.some((member) =>
-      member.standing === "joining" && staying.has(member.id) && maySucceed(member.id)
-    )
+    membership.members.some((member) => staying.has(member.id) && maySucceed(node, replica, member))
 }
 
 const isLast = (node: NodeState): boolean =>

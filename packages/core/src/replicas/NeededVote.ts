@@ -5,10 +5,11 @@
  * its leadership, and afterwards takes the others for gone. If this voter left then, that one would have no quorum.
  *
  * Invariant (I146): a silent voter counts as one that stays, unless it has said that it closes, or its address refuses
- * connections. So does a learner that was reached lately.
+ * connections. If no voter stays, so does a learner that was reached lately.
  */
 import type { NodeId } from "../domain/Identity.ts"
-import { voterIds } from "../domain/Membership.ts"
+import { type Member, voterIds } from "../domain/Membership.ts"
+import { findDisk } from "../raft/membership/Disks.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listClosed } from "../raft/membership/TombstoneNotes.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
@@ -28,17 +29,24 @@ export const listReturned = (
     ? listClosed(membership).filter((id) => firstLed.connected.has(id))
     : []
 
-/** True if all voters close, and a stall keeps a learner that stays from taking over. */
-const awaitsLearner = (node: NodeState, { recentPeers }: ReplicaState, closing: ReadonlyArray<string>): boolean => {
+/** True if the member is a learner that may get this node's vote. A lasting disk gives none to a fleeting one. */
+export const maySucceed = (node: NodeState, { disk }: ReplicaState, { id, standing }: Member): boolean =>
+  standing === "joining" && (disk !== "lasting" || findDisk(node, id) !== "fleeting")
+
+/**
+ * True if a learner stays, and a stall may keep it from taking over. The other voters may all have ended: after a stall
+ * of this node, that learner can already be a voter that needs this one.
+ */
+const awaitsLearner = (node: NodeState, replica: ReplicaState, closing: ReadonlyArray<string>): boolean => {
   const { membership, parts: { clock, transport } } = node
   const connected = listConnected(node)
-  const mayRun = (id: NodeId): boolean => connected.has(id) || transport.meetings?.isDown?.(id) !== true
-  const learners = membership.members.filter(({ id, standing }) =>
-    standing === "joining" && !closing.includes(id) &&
-    (connected.has(id) || (mayRun(id) && recentPeers.mayReturn(id, clock())))
-  )
+  const mayReturn = (id: NodeId): boolean =>
+    transport.meetings?.isDown?.(id) !== true && replica.recentPeers.mayReturn(id, clock())
+  const learners = membership.members
+    .filter((member) => maySucceed(node, replica, member))
+    .filter(({ id }) => !closing.includes(id) && (connected.has(id) || mayReturn(id)))
   const canTakeOver = learners.some(({ id }) => connected.has(id)) && isQuorum(membership, (id) => connected.has(id))
-  return learners.length > 0 && !canTakeOver && isQuorum(membership, mayRun)
+  return learners.length > 0 && !canTakeOver
 }
 
 /** True if the voters that stay may have a quorum only once a leader has taken this node's vote, and one would. */
@@ -62,6 +70,8 @@ export const mustGiveUpVote = (node: NodeState, replica: ReplicaState): boolean 
   }
   // This node may be the one that has stalled, and any voter that it does not reach may have closed meanwhile.
   const mayRun = (voter: NodeId): boolean => connected.has(voter) || findState(voter) === "staying"
-  return states.includes("staying") && isQuorum(membership, mayRun) &&
+  // If a vote was being handed over, a surplus voter may have been demoted since, so that fewer are a quorum.
+  const hasSurplus = states.length > (membership.upkeep?.expect ?? states.length)
+  return states.includes("staying") && (hasSurplus || isQuorum(membership, mayRun)) &&
     !isQuorum(membership, (voter) => connected.has(voter) && !closing.includes(voter))
 }

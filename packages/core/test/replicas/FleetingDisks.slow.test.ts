@@ -36,6 +36,17 @@ it("a job on a fleeting disk gets no vote, and delays nobody, while the replicas
   replicas.awaitWhole()
 })
 
+it("such a job holds up no stop of the voters while it stalls", () => {
+  const replicas = startWith(["r4"], 4)
+  replicas.network.silenceMs = T
+  replicas.run(4 * T)
+  replicas.node("r4").pause()
+  replicas.run(2 * T)
+  const began = replicas.now
+  replicas.close(...three)
+  assert.isBelow(replicas.now - began, 4 * T)
+})
+
 it("such a job gets ready in a cluster that has been scaled down", () => {
   const replicas = startWith(["r4"])
   for (const id of ["r3", "r2"]) replicas.close(id)

@@ -118,20 +118,26 @@ it.each([2, 3])("a second stop of all %i does not wait for the silent addresses 
   }
 })
 
-// fails-with: voters-abandon-a-learner, stalled-learner-is-forgotten
+// fails-with: voters-abandon-a-learner, stalled-learner-is-forgotten, resumed-voter-counts-a-surplus
 it.each(["learner", "leader", "follower"])(
   "all voters close, and leave a quorum to a learner if the %s stalls",
   (who) => {
-    for (const [i, atMs] of [-2500, -500, 1, 150, 450].entries()) {
+    // Over SSH, a learner's links outlast three election timeouts of silence.
+    const cases = [T, 3 * T].flatMap((silenceMs) =>
+      [true, false].flatMap((answersForDead) =>
+        [-2500, -500, 1, 150, 450].map((atMs) => ({ silenceMs, answersForDead, atMs }))
+      )
+    )
+    for (const { atMs, ...network } of cases) {
       const replicas = start(4)
-      replicas.network.answersForDead = i % 2 === 0
+      Object.assign(replicas.network, network)
       replicas.run(3 * T)
       const learner = sparesOf(replicas)[0]!
       stall(replicas, who === "learner" ? learner : chooseByRole(replicas, who)[0], 3 * T + atMs, 4 * T)
       replicas.run(3 * T)
       for (const id of replicas.voters) replicas.node(id).close()
       replicas.run(20 * T)
-      assertServes(replicas, learner, `after a stall at ${atMs} ms`)
+      assertServes(replicas, learner, `after a stall at ${atMs} ms, with ${JSON.stringify(network)}`)
     }
   }
 )

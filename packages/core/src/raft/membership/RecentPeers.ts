@@ -10,13 +10,13 @@ export const stallMs = 16_000
 export class RecentPeers {
   private readonly expectedUntil = new Map<NodeId, number>()
 
-  /** Called every few seconds. */
+  /** Expects these peers for the length of a stall from now. It is called every few seconds. */
   noteConnected(connected: ReadonlySet<NodeId>, now: number): void {
     for (const [id, until] of this.expectedUntil) if (until <= now) this.expectedUntil.delete(id)
     for (const id of connected) this.expectedUntil.set(id, now + stallMs)
   }
 
-  /** The peer has ended, or has dropped its link because this node has stalled. Then it is back by `dialedBy`. */
+  /** Expects the peer only until `dialedBy`. It has ended, or has dropped a stalled link and dials again by then. */
   noteClosedLink(id: NodeId, dialedBy: number): void {
     this.expectedUntil.set(id, Math.min(dialedBy, this.expectedUntil.get(id) ?? 0))
   }

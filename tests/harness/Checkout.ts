@@ -17,7 +17,8 @@ export const releases: ReadonlyMap<string, string> = new Map([
   ["0.5.0", "9d0267ae"],
   ["0.6.0", "b4728e34"],
   ["0.7.0", "83d209d1"],
-  ["0.8.0", "36c6d921"]
+  ["0.8.0", "36c6d921"],
+  ["0.9.0", "7dd163cb"]
 ])
 
 /** The path is the same in all releases. */

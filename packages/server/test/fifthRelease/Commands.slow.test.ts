@@ -9,7 +9,7 @@ import { join } from "node:path"
 import { pathToFileURL } from "node:url"
 import { assertMatches } from "../secondRelease/assertMatches.ts"
 import { bundleProgram, type Flags, Shell, stop, waitUntil } from "../secondRelease/Shell.ts"
-import { askRedis } from "./askRedis.ts"
+import { askRedis } from "../stored/askRedis.ts"
 import recorded from "./recorded/commands.json" with { type: "json" }
 
 const json = true

@@ -10,7 +10,7 @@ import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { pathToFileURL } from "node:url"
 import { assertMatches } from "../secondRelease/assertMatches.ts"
-import { askRedis } from "./askRedis.ts"
+import { askRedis } from "../stored/askRedis.ts"
 
 const host = "127.0.0.1"
 const folder = mkdtempSync(join(tmpdir(), "distkv-fifth-"))

@@ -4,9 +4,9 @@ import { assert, beforeAll, it } from "@effect/vitest"
 import { readFileSync, writeFileSync } from "node:fs"
 import { join } from "node:path"
 import { onTestFinished } from "vitest"
-import { askRedis } from "../fifthRelease/askRedis.ts"
 import { bundleProgram, type Flags, Shell, stop, waitUntil } from "../secondRelease/Shell.ts"
 import { password } from "../sixthRelease/assertRedisSettings.ts"
+import { askRedis } from "../stored/askRedis.ts"
 import recorded from "./recorded/commands.json" with { type: "json" }
 
 const anyPort = "127.0.0.1:0"

@@ -8,9 +8,9 @@ import type { AddressInfo } from "node:net"
 import { join } from "node:path"
 import { pathToFileURL } from "node:url"
 import { onTestFinished } from "vitest"
-import { askRedis } from "../fifthRelease/askRedis.ts"
 import { assertMatches } from "../secondRelease/assertMatches.ts"
 import { bundleProgram, type Call, type Flags, type Running, Shell, stop, waitUntil } from "../secondRelease/Shell.ts"
+import { askRedis } from "../stored/askRedis.ts"
 import { assertRedisSettings, password } from "./assertRedisSettings.ts"
 import recorded from "./recorded/commands.json" with { type: "json" }
 

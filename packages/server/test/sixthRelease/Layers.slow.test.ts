@@ -7,8 +7,8 @@ import { Duration, Effect, Layer, Logger, Redacted } from "effect"
 import { mkdtempSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
-import { askRedis } from "../fifthRelease/askRedis.ts"
 import { assertMatches } from "../secondRelease/assertMatches.ts"
+import { askRedis } from "../stored/askRedis.ts"
 import { assertRedisSettings, password } from "./assertRedisSettings.ts"
 
 const anyPort = { host: "127.0.0.1", port: 0 }

@@ -1,5 +1,5 @@
 import { assert } from "@effect/vitest"
-import { askRedis } from "../fifthRelease/askRedis.ts"
+import { askRedis } from "../stored/askRedis.ts"
 
 export const password = "sesame-of-the-sixth"
 

@@ -4,7 +4,7 @@ import { JobQueue } from "@distkv/jobs"
 import { type NodeOptions, ServerLayer } from "@distkv/server"
 import { Effect, Layer, Logger, Schema } from "effect"
 import { hash } from "node:crypto"
-import { askRedis } from "../fifthRelease/askRedis.ts"
+import { askRedis } from "./askRedis.ts"
 
 const anyPort = { host: "127.0.0.1", port: 0 }
 

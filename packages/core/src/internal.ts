@@ -51,6 +51,7 @@ export {
   sessionAt,
   unacknowledgedAt
 } from "./domain/LogEntry.ts"
+export { keepsPast } from "./domain/LogRules.ts"
 export { snapshotText } from "./domain/MemberReport.ts"
 export { findMember, hasFeature, voterIds } from "./domain/Membership.ts"
 export { needsLink } from "./domain/Membership.ts"

@@ -9,7 +9,8 @@ import { compareKeys, type Key } from "../domain/Entry.ts"
 import { ownFeatures, ownLevel } from "../domain/Features.ts"
 import type { HistoryEvent } from "../domain/HistoryEvent.ts"
 import type { ClusterId, Identity } from "../domain/Identity.ts"
-import { hasFeature, type Member, type Membership } from "../domain/Membership.ts"
+import { keepsPast } from "../domain/LogRules.ts"
+import type { Member, Membership } from "../domain/Membership.ts"
 import { after, type LogId, type Revision, type Term } from "../domain/Position.ts"
 import type { MalformedSnapshot, SnapshotHeader } from "../domain/Snapshot.ts"
 import type { Token } from "../domain/Token.ts"
@@ -188,7 +189,7 @@ const checkHistory = Effect.fnUntraced(function*(
   if (meta === null) return 0
   let seen = 0
   let written = 0
-  const mayBeEmpty = meta.compactRevision === 0 && hasFeature(meta.membership, "past")
+  const mayBeEmpty = meta.compactRevision === 0 && keepsPast(meta.membership)
   for (let next = meta.compactRevision + 1; next <= meta.revision; next++) {
     let event: HistoryEvent | undefined
     const failure = attempt(() => (event = store.eventAtUnsafe(next as Revision)))

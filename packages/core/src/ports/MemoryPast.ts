@@ -9,7 +9,7 @@ import { Effect } from "effect"
 import { utf8Length } from "../domain/Bytes.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import { compareKeys, withoutValue, withOwnValue } from "../domain/Entry.ts"
-import { hasFeature } from "../domain/Membership.ts"
+import { keepsPast } from "../domain/LogRules.ts"
 import { partition } from "../domain/order/Partition.ts"
 import type { Revision } from "../domain/Position.ts"
 import { pastOf, type SnapshotRow, snapshotVersion } from "../domain/Snapshot.ts"
@@ -71,7 +71,7 @@ export class MemoryPast {
 
   /** Adds a checkpoint. `replaced` are the entries that it replaced, and `present` those after it. */
   add({ history, meta, rows }: Checkpoint, replaced: ReadonlyArray<Entry>, present: PresentRows): void {
-    if (!hasFeature(meta.membership, "past")) this.since = meta.revision
+    if (!keepsPast(meta.membership)) this.since = meta.revision
     else if (!this.isKept) {
       this.isKept = true
       this.since = meta.compactRevision
@@ -85,7 +85,7 @@ export class MemoryPast {
   /** The past of an installed snapshot. One of version 1 lacks the values that its events replaced. */
   static installed({ header, rows, version }: ReadSnapshot): MemoryPast {
     const past = new MemoryPast()
-    past.isKept = hasFeature(header.membership, "past")
+    past.isKept = keepsPast(header.membership)
     past.since = version === snapshotVersion ? header.revision : pastOf(header)
     past.settled = past.readUpTo = header.compactRevision
     const history: Array<HistoryEvent> = []

@@ -9,7 +9,7 @@ import type { Entry, Key } from "../domain/Entry.ts"
 import { compareKeys, withoutValue } from "../domain/Entry.ts"
 import { type EventPage, type HistoryPlace, placeAfter } from "../domain/HistoryEvent.ts"
 import type { ClusterId } from "../domain/Identity.ts"
-import { hasFeature } from "../domain/Membership.ts"
+import { keepsPast } from "../domain/LogRules.ts"
 import { partition } from "../domain/order/Partition.ts"
 import type { LogId, Revision } from "../domain/Position.ts"
 import { SessionRowMap } from "../domain/SessionRow.ts"
@@ -107,7 +107,7 @@ export class MemoryState {
   snapshot(clusterId: ClusterId | null, content: SnapshotContent = "whole"): StoredSnapshot | null {
     if (this.meta === null) return null
     const [meta, events] = content === "whole" ? [this.meta, this.events()] : [withoutHistory(this.meta), []]
-    const past = content === "whole" && hasFeature(meta.membership, "past") ? this.past : null
+    const past = content === "whole" && keepsPast(meta.membership) ? this.past : null
     return snapshotOf(headerOfState(meta, clusterId), this.scan(everything), events, this.sessions(), past)
   }
 

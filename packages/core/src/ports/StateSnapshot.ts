@@ -7,7 +7,7 @@
 import { Effect } from "effect"
 import type { Entry, Key } from "../domain/Entry.ts"
 import type { ClusterId } from "../domain/Identity.ts"
-import { hasFeature } from "../domain/Membership.ts"
+import { keepsPast } from "../domain/LogRules.ts"
 import type { Revision } from "../domain/Position.ts"
 import { type SessionRow, toSessionRow } from "../domain/SessionRow.ts"
 import {
@@ -42,7 +42,7 @@ export const formatOf = (
   content: SnapshotContent = "whole"
 ): { readonly header: SnapshotHeader; readonly version: number } => {
   const header = headerOfState(content === "whole" ? meta : withoutHistory(meta), clusterId)
-  if (content !== "whole" || !hasFeature(meta.membership, "past")) return { header, version: snapshotVersion }
+  if (content !== "whole" || !keepsPast(meta.membership)) return { header, version: snapshotVersion }
   return {
     header: since > meta.compactRevision ? { ...header, pastSince: since } : header,
     version: pastSnapshotVersion

@@ -23,6 +23,7 @@ import type { CommandOf, Outcome } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { findIndexRequest } from "../domain/indexes/IndexRequest.ts"
 import { maxLeases } from "../domain/Lease.ts"
+import { closesIndexKeys } from "../domain/LogRules.ts"
 import { hasFeature } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
 import {
@@ -46,7 +47,6 @@ import { writeOptions } from "../requests/WriteChecks.ts"
 import { missingFeature } from "../store/Commands.ts"
 import { measurePastReads } from "../store/commands/PastReadSizes.ts"
 import { type FinishedTxn, type Running, type TxnMode, TxnRun } from "../store/commands/TxnRun.ts"
-import { isClosed } from "../store/indexes/ClosedKeys.ts"
 import type { Txn, TxnResult } from "../Txn.ts"
 import type { Calls, Look } from "./Calls.ts"
 import { awaitFeature } from "./FeatureWait.ts"
@@ -87,7 +87,7 @@ export const runLook = (node: NodeState, begin: (mode: TxnMode) => Running): Loo
         revision,
         readableFrom,
         tables: null,
-        areIndexesClosed: isClosed(machine.membership)
+        areIndexesClosed: closesIndexKeys(machine.membership)
       })
     }
     if (run.at < readableFrom) return Exit.fail(answered(() => new Compacted({ compactRevision: readableFrom })))

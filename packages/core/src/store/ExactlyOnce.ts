@@ -21,7 +21,8 @@ import {
   outcomeOfRow
 } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
-import { hasFeature, type Membership } from "../domain/Membership.ts"
+import { answersFromAnyEvent, answersFromPast } from "../domain/LogRules.ts"
+import type { Membership } from "../domain/Membership.ts"
 import type { LogIndex, Revision, SessionId } from "../domain/Position.ts"
 import { digestOf, sequenceOf, sessionOf, unacknowledgedOf } from "../formats/RecordCodec.ts"
 import { AnswerSearch, type PastSource, type Sought } from "./AnswerSearch.ts"
@@ -143,7 +144,7 @@ const resultAt = (
   if (entry !== undefined) return outcomeFrom(tag, revision, number, entry, status === createdRow)
   const expired = { _tag: "SessionExpired", revision } as const
   const isCut = number <= state.counters.compactRevision
-  if (!hasFeature(state.membership, isCut ? "pastAnswers" : "answers")) return expired
+  if (!(isCut ? answersFromPast : answersFromAnyEvent)(state.membership)) return expired
   const lost: LostAnswer = { ...expired, first: tag }
   return lost
 }
@@ -175,7 +176,7 @@ const findSought = (window: SessionWindow, place: number, command: Command): Sou
 
 /** True if the entry is to be read from the past, because the event that set it was cut. */
 const isInPast = ({ counters, membership }: SessionState, { modRevision }: Sought): boolean =>
-  modRevision <= counters.compactRevision && hasFeature(membership, "pastAnswers")
+  modRevision <= counters.compactRevision && answersFromPast(membership)
 
 /** Returns undefined if the entry is gone. */
 const findEntry = (state: SessionState, sought: Sought, prepared: AnswerSearch | undefined): Entry | undefined => {
@@ -189,7 +190,6 @@ const findEntry = (state: SessionState, sought: Sought, prepared: AnswerSearch |
   if (present?.modRevision === modRevision) return present
   // Events that are cut may still exist on some nodes, so they count as gone on all.
   if (modRevision <= state.counters.compactRevision) return undefined
-  // Programs of the first release search only the first event of a revision, and all members must agree.
-  const event = state.eventAt(modRevision as Revision, hasFeature(state.membership, "answers") ? key : undefined)
+  const event = state.eventAt(modRevision as Revision, answersFromAnyEvent(state.membership) ? key : undefined)
   return event?.revision === modRevision && event.key === key ? event.entry ?? undefined : undefined
 }

@@ -9,7 +9,8 @@
  */
 import { feature, toLevelField } from "../domain/Features.ts"
 import type { ClusterId } from "../domain/Identity.ts"
-import { hasFeature, levelOf, type Membership, sessionNumber } from "../domain/Membership.ts"
+import { knowsOrigin } from "../domain/LogRules.ts"
+import { levelOf, type Membership, sessionNumber } from "../domain/Membership.ts"
 import { type Beginning, chooseFirstRevision, type FirstRevision } from "../domain/order/FirstRevision.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import { MalformedSnapshot, type SnapshotHeader } from "../domain/Snapshot.ts"
@@ -36,7 +37,7 @@ export const chooseStart = (header: SnapshotHeader, beginning: Beginning): First
   const { last, membership, revision } = header
   const reached = Math.max(sessionNumber(membership, last.index), revision)
   // A snapshot of etcd has no members.
-  const isOld = membership.members.length > 0 && !hasFeature(membership, "origin")
+  const isOld = membership.members.length > 0 && !knowsOrigin(membership)
   const start = chooseFirstRevision(beginning, { reached, isOld })
   if (start !== null) return start
   throw new MalformedSnapshot(

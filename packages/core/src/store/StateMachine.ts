@@ -12,8 +12,9 @@ import type { Command, Outcome } from "../domain/Command.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import { withoutValue } from "../domain/Entry.ts"
 import type { LogEntry } from "../domain/LogEntry.ts"
+import { keepsPast, notesTermStarts } from "../domain/LogRules.ts"
 import type { Membership } from "../domain/Membership.ts"
-import { emptyMembership, findMember, hasFeature, levelOf } from "../domain/Membership.ts"
+import { emptyMembership, findMember } from "../domain/Membership.ts"
 import type { LogId, LogIndex, Revision, SessionId } from "../domain/Position.ts"
 import { after, logStart } from "../domain/Position.ts"
 import { checksumOf, sessionOf } from "../formats/RecordCodec.ts"
@@ -42,7 +43,6 @@ import { commandWork, waitWork } from "./keys/Work.ts"
 import { StateDigest } from "./StateDigest.ts"
 import type { Leases } from "./tables/Leases.ts"
 import { RowTables } from "./tables/RowTables.ts"
-import { termStartsLevel } from "./tables/TermStarts.ts"
 import { TokenChanges } from "./tables/TokenChanges.ts"
 import type { WriteSessions } from "./tables/WriteSessions.ts"
 
@@ -230,7 +230,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
     const outcome = session === 0 ? this.execute(command, entry.index) : this.executeOnce(session, command, entry)
     this.next = null
     const mayBeginTerm = entry.term !== this.appliedTerm || command._tag === "Configure"
-    if (mayBeginTerm && levelOf(this.membership) >= termStartsLevel) {
+    if (mayBeginTerm && notesTermStarts(this.membership)) {
       this.tables.termStarts.note(entry.term, entry.index)
     }
     this.appliedTerm = entry.term
@@ -290,7 +290,7 @@ export class StateMachine implements KeyValueView, ClusterState, PreparedSource 
 
   /** True if the past can be read here: the cluster keeps it, and the store of this node can. */
   get hasPast(): boolean {
-    return this.past !== null && hasFeature(this.committedMembership, "past")
+    return this.past !== null && keepsPast(this.committedMembership)
   }
 
   /** The lowest revision that can be read here. Without the past, this is the present one. */

@@ -2,7 +2,7 @@
  * The simplest form of the store, which executes one command at a time. All answers of the cluster are compared with
  * it. It is written independently of the production rule, so that the two do not share mistakes.
  */
-import { type Command, type CommandOf, hasFeature, levelOf, writesNote } from "@distkv/core/internal/simulator"
+import { type Command, type CommandOf, keepsPast, levelOf, writesNote } from "@distkv/core/internal/simulator"
 import { root } from "../indexes/IndexModel.ts"
 import { type KeyWrites, SequentialIndexes, type StoreState } from "../indexes/SequentialIndexes.ts"
 import { textOf } from "../invariants/state/AppliedHistory.ts"
@@ -83,7 +83,7 @@ export class SequentialStore {
       case "Configure":
         this.level = levelOf(command.membership)
         if (isNew) this.revision = command.membership.origin ?? 0
-        if (this.keepsPast || !hasFeature(command.membership, "past")) return false
+        if (this.keepsPast || !keepsPast(command.membership)) return false
         this.keepsPast = true
         // A cluster that keeps its past from the beginning has an empty first revision. In others, older events do not
         // have the values that they replaced.

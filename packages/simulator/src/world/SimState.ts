@@ -31,7 +31,7 @@ import {
 } from "@distkv/core"
 import {
   type ExpiryIndex,
-  hasFeature,
+  keepsPast,
   MemoryPast,
   MemoryReceiver,
   metadataOf,
@@ -239,7 +239,7 @@ export class SimState {
   private snapshot(clusterId: ClusterId | null, content: SnapshotContent = "whole"): StoredSnapshot | null {
     if (this.meta === null) return null
     const [meta, events] = content === "whole" ? [this.meta, this.history] : [withoutHistory(this.meta), []]
-    const past = this.keepsPast && content === "whole" && hasFeature(meta.membership, "past") ? this.past : null
+    const past = this.keepsPast && content === "whole" && keepsPast(meta.membership) ? this.past : null
     const stored = snapshotOf(headerOfState(meta, clusterId), this.scan(everything), events, this.sessions.all(), past)
     this.world.timeline.mix(stored.id.checksum)
     this.observer?.snapshots.built(stored.id, this.generation)

@@ -10,7 +10,7 @@ import {
   SnapshotReader,
   type SnapshotRow
 } from "@distkv/core"
-import { hasFeature, linkReach, pastOf, snapshotVersion } from "@distkv/core/internal"
+import { keepsPast, linkReach, pastOf, snapshotVersion } from "@distkv/core/internal"
 import { IndexWriter } from "../expiry/IndexWriter.ts"
 import { Turns } from "../io/Turns.ts"
 import { Batch } from "../lmdb/Environment.ts"
@@ -87,7 +87,7 @@ class Installation {
   }
 
   begin(header: SnapshotHeader, version: number): void {
-    if (!hasFeature(header.membership, "past")) return
+    if (!keepsPast(header.membership)) return
     // Events of version 1 lack the replaced value.
     const since = version === snapshotVersion ? header.revision : pastOf(header)
     const { batch, tables } = this

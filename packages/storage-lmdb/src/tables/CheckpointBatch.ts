@@ -6,7 +6,7 @@
  * the key's row, before this checkpoint changes it.
  */
 import type { Checkpoint, HistoryEvent, Key, Revision, StateMeta } from "@distkv/core"
-import { hasFeature, untrustedData } from "@distkv/core/internal"
+import { keepsPast, untrustedData } from "@distkv/core/internal"
 import { IndexWriter } from "../expiry/IndexWriter.ts"
 import { reading } from "../io/Failure.ts"
 import { Turns } from "../io/Turns.ts"
@@ -53,11 +53,11 @@ export class CheckpointBatch {
     this.before = before
     this.tables = before.tables
     this.checkpoint = checkpoint
-    const keepsPast = hasFeature(membership, "past")
+    const hasPast = keepsPast(membership)
     const swept = before.position?.compactRevision ?? 0 as Revision
     const past = before.past ?? { since: compactRevision, lastRebirth: 0 as Revision, bytes: 0, swept }
-    this.writer = new StateWriter(this.tables, this.batch, keepsPast ? past.bytes : null)
-    this.past = keepsPast ? new PastWriter(this.tables, this.writer, past, compactRevision) : null
+    this.writer = new StateWriter(this.tables, this.batch, hasPast ? past.bytes : null)
+    this.past = hasPast ? new PastWriter(this.tables, this.writer, past, compactRevision) : null
     this.links = new Links(past)
   }
 

@@ -3,7 +3,8 @@ import { putText, utf8Length } from "../../domain/Bytes.ts"
 import type { CommandOf } from "../../domain/Command.ts"
 import { jsonText } from "../../domain/JsonText.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
-import { emptyMembership, hasFeature, Membership } from "../../domain/Membership.ts"
+import { keepsPast } from "../../domain/LogRules.ts"
+import { emptyMembership, Membership } from "../../domain/Membership.ts"
 import { type LogIndex, logStart, type Revision } from "../../domain/Position.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { type Definition, internal } from "./Definition.ts"
@@ -30,7 +31,7 @@ export const configure: Definition<CommandOf<"Configure">> = {
 
   apply: (_view, counters, { membership }, cluster) => {
     if (cluster.applied === logStart.index && membership.origin !== undefined) counters.revision = membership.origin
-    if (hasFeature(membership, "past") && !hasFeature(cluster.membership, "past")) beginPast(counters, cluster.applied)
+    if (keepsPast(membership) && !keepsPast(cluster.membership)) beginPast(counters, cluster.applied)
     cluster.configure(membership)
     return nothing({ _tag: "Done", revision: counters.revision })
   }

@@ -10,10 +10,11 @@ import { getU16, putText, putU16 } from "../../domain/Bytes.ts"
 import { type CommandOf, type KeyRange, maxDeleteRange } from "../../domain/Command.ts"
 import type { Entry } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
+import { closesIndexKeys } from "../../domain/LogRules.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import type { Scan } from "../../ports/StateStore.ts"
-import { findOpenParts, isClosed } from "../indexes/ClosedKeys.ts"
+import { findOpenParts } from "../indexes/ClosedKeys.ts"
 import { type IndexSource, planDeletes } from "../indexes/EntryPlan.ts"
 import { addEntryEvents, type BeginPlan, findPlan, toKeys, withPlan } from "../indexes/Planning.ts"
 import { type Definition, ordinary } from "./Definition.ts"
@@ -63,7 +64,7 @@ const readRange = (reader: ByteReader, form: number, flags: number): KeyRange =>
 type DeleteRange = CommandOf<"DeleteRange">
 
 const findScans = ({ membership }: IndexSource, { range }: DeleteRange): ReadonlyArray<Scan> =>
-  findOpenParts(rangeOf(range), isClosed(membership))
+  findOpenParts(rangeOf(range), closesIndexKeys(membership))
 
 /** One more than may be deleted shows that the range has more. */
 const findEntries = (view: KeyValueView, source: IndexSource, command: DeleteRange): ReadonlyArray<Entry> =>

@@ -4,7 +4,7 @@ import { putText, putU16, putU64, utf8Length } from "../../domain/Bytes.ts"
 import type { CommandOf, Grant, Outcome } from "../../domain/Command.ts"
 import { type LeaseId, LeaseOwner, maxLeases, maxTtlMs } from "../../domain/Lease.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
-import { hasFeature } from "../../domain/Membership.ts"
+import { limitsLeases } from "../../domain/LogRules.ts"
 import type { Revision } from "../../domain/Position.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
@@ -44,7 +44,7 @@ export const tryGrant = (
   { leases, membership }: ClusterState
 ): Outcome | null => {
   if (leases.find(lease) !== undefined) return { _tag: "LeaseExists", revision }
-  if (hasFeature(membership, "leaseLimit") && !hasRoom(leases, owner)) {
+  if (limitsLeases(membership) && !hasRoom(leases, owner)) {
     return { _tag: "TooManyEntries", revision, limit: maxLeases }
   }
   leases.grant({ id: lease, ttl, owner })

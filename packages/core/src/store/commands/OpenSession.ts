@@ -9,7 +9,8 @@ import { putText, putU16, putU64, utf8Length } from "../../domain/Bytes.ts"
 import type { CommandOf, SessionOwner } from "../../domain/Command.ts"
 import { NodeId } from "../../domain/Identity.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
-import { findMember, hasFeature, sessionNumber } from "../../domain/Membership.ts"
+import { sharesSessions } from "../../domain/LogRules.ts"
+import { findMember, sessionNumber } from "../../domain/Membership.ts"
 import { after, type SessionId } from "../../domain/Position.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
@@ -41,7 +42,7 @@ export const openClientSession = (
   sessions.openClient(
     after(applied),
     credential,
-    hasFeature(membership, "sessionShares") ? tables.tokens.isRevoked : null,
+    sharesSessions(membership) ? tables.tokens.isRevoked : null,
     sessionNumber(membership, after(applied))
   )
 

@@ -1,5 +1,5 @@
 /** Executes a txn over several turns. Applying it then only makes the changes. */
-import { isClosed } from "../indexes/ClosedKeys.ts"
+import { closesIndexKeys } from "../../domain/LogRules.ts"
 import { type IndexSource, planWrites } from "../indexes/EntryPlan.ts"
 import { type BeginPlan, concernsIndexes, withPlan } from "../indexes/Planning.ts"
 import type { KeyValueView } from "./KeyValue.ts"
@@ -28,7 +28,7 @@ class PreparedTxn implements Prepared {
       revision,
       readableFrom,
       tables: source,
-      areIndexesClosed: isClosed(source.membership)
+      areIndexesClosed: closesIndexKeys(source.membership)
     })
   }
 

@@ -13,6 +13,7 @@ import type { JobClaim } from "../../domain/calls/JobClaim.ts"
 import { type CommandOf, maxWideTxnOperations, type Outcome } from "../../domain/Command.ts"
 import { addToCount, decodeCount, encodeCount } from "../../domain/counters/Count.ts"
 import { compareKeys, type Entry, type Key } from "../../domain/Entry.ts"
+import { closesIndexKeys } from "../../domain/LogRules.ts"
 import type { Revision } from "../../domain/Position.ts"
 import {
   type Increment,
@@ -28,7 +29,7 @@ import {
   type TxnSize
 } from "../../domain/Txn.ts"
 import type { Scan, StoredMetadata } from "../../ports/StateStore.ts"
-import { findOpenParts, isClosed } from "../indexes/ClosedKeys.ts"
+import { findOpenParts } from "../indexes/ClosedKeys.ts"
 import { narrowed, pageBytes } from "../keys/PageBounds.ts"
 import { candidatesOf } from "../keys/PastReads.ts"
 import type { RangeSource } from "../keys/RangeAt.ts"
@@ -337,7 +338,7 @@ export const runOnView = (
     revision,
     readableFrom: compactRevision,
     tables,
-    areIndexesClosed: isClosed(tables.membership)
+    areIndexesClosed: closesIndexKeys(tables.membership)
   }
   return begin(source, mode).goOn(Number.POSITIVE_INFINITY)!
 }

@@ -1,12 +1,8 @@
-/** From level 5 on, only the state machine changes the keys of indexes. */
-import { indexLevel } from "../../domain/indexes/Definition.ts"
+/** Keeps range deletes away from the keys of indexes, which only the state machine changes. */
 import { indexInterval } from "../../domain/indexes/Layout.ts"
 import { intersect } from "../../domain/KeyInterval.ts"
-import { levelOf, type Membership } from "../../domain/Membership.ts"
 import type { Scan } from "../../ports/StateStore.ts"
 import { toInterval } from "../keys/PageBounds.ts"
-
-export const isClosed = (membership: Membership): boolean => levelOf(membership) >= indexLevel
 
 const sides = [{ from: "", to: indexInterval.from }, { from: indexInterval.to!, to: null }]
 

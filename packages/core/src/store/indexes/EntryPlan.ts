@@ -13,13 +13,13 @@ import { type Entry, isKey, type Key } from "../../domain/Entry.ts"
 import { type IndexFlaw, indexNumbers } from "../../domain/indexes/Definition.ts"
 import { findRecordStart, toIndexKeys } from "../../domain/indexes/IndexKeys.ts"
 import { indexRoot } from "../../domain/indexes/Layout.ts"
+import { closesIndexKeys } from "../../domain/LogRules.ts"
 import type { Membership } from "../../domain/Membership.ts"
 import type { Revision } from "../../domain/Position.ts"
 import { maxTxnBytes, maxTxnEntries, type TxnSize } from "../../domain/Txn.ts"
 import type { Scan, StoredMetadata } from "../../ports/StateStore.ts"
 import { parseWork, rowWork } from "../keys/Work.ts"
 import type { Index, Indexes } from "../tables/Indexes.ts"
-import { isClosed } from "./ClosedKeys.ts"
 
 /** The state before the command: the members of `StateMachine` with these names. */
 export interface IndexSource {
@@ -153,7 +153,7 @@ export function* planWrites(
   const planner = new Planner(source)
   for (const { before, entry } of changes) {
     const { key } = entry ?? before!
-    if (key.startsWith(indexRoot) && isClosed(source.membership)) return refuse(source, "closed")
+    if (key.startsWith(indexRoot) && closesIndexKeys(source.membership)) return refuse(source, "closed")
     const indexes = source.tables.indexes.findCovering(key)
     if (indexes.length === 0) continue
     planner.change(indexes, before === null ? null : planner.read(key), entry)

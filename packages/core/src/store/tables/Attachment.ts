@@ -3,7 +3,8 @@
  * set without these options detaches it.
  */
 import { type LeaseId, maxLeaseKeys } from "../../domain/Lease.ts"
-import { hasFeature, type Membership } from "../../domain/Membership.ts"
+import { storesTtlInEntry } from "../../domain/LogRules.ts"
+import type { Membership } from "../../domain/Membership.ts"
 import type { SetFlaw } from "../../domain/Txn.ts"
 import type { StoredMetadata } from "../../ports/StateStore.ts"
 import type { KeyExpiry, KeyTime } from "../expiry/KeyExpiry.ts"
@@ -45,7 +46,7 @@ export const windowGrainMs = 10
 const timed = (time: KeyTime, membership: Membership): Attachment => ({
   leaseId: null,
   time,
-  ttl: hasFeature(membership, "entryTtls") ? time.ttl : undefined
+  ttl: storesTtlInEntry(membership) ? time.ttl : undefined
 })
 
 /**

@@ -15,9 +15,6 @@ import { numberIn, type RowTable, tableSpan } from "./TableRow.ts"
 const rowVersion = 1
 const block = 5 * tableSpan
 
-/** The level of a cluster from which this table has rows. */
-export const termStartsLevel = 5
-
 export class TermStarts implements RowTable {
   private readonly starts: Array<LogId> = []
   /** The new first index of each changed term; null if the term was dropped. */

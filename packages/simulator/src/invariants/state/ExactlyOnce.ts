@@ -5,9 +5,9 @@
  */
 import type { Entry } from "@distkv/core"
 import {
+  answersFromPast,
   decodeCommand,
   entryIn,
-  hasFeature,
   isLostAnswer,
   sequenceOf,
   sessionOf,
@@ -25,7 +25,7 @@ export const exactlyOnce = (world: GlobalView): Invariant => {
   const model = new StoreMoments(world.applied.commands)
   const isInPast = ({ membership, readableFrom }: StateMachine, { key, modRevision }: Entry): boolean => {
     model.goOn()
-    return hasFeature(membership, "pastAnswers") &&
+    return answersFromPast(membership) &&
       model.moments[readableFrom]?.entries.get(key)?.modRevision === modRevision
   }
   return {

@@ -72,7 +72,7 @@ const checkFile = (file) => {
 
 /**
  * Versions must be exact, so that a commit always gives the same program. Peer dependencies are ranges, since the user
- * chooses them. So is `@effect/platform-node`, which must fit the user's `effect`. The build has an exact version of it.
+ * chooses them.
  * @param {File} file
  * @returns {ReadonlyArray<Problem>}
  */
@@ -83,7 +83,6 @@ const checkManifest = ({ path, text }) => {
   const loose = ["dependencies", "devDependencies", "optionalDependencies"].flatMap((kind) =>
     Object.entries(manifest[kind] ?? {})
       .filter(([, version]) => !exact.test(version))
-      .filter(([name]) => kind !== "dependencies" || name !== "@effect/platform-node" || path !== "package.json")
       .map(([name, version]) => ({ path, message: `${kind}: ${name} ${version} is not an exact version` }))
   )
   return manifest.private === true ? loose : [...loose, ...checkPublished(path, manifest)]

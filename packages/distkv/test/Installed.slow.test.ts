@@ -48,6 +48,14 @@ const install = (name: string, packages: ReadonlyArray<string>): string => {
   return directory
 }
 
+/** Installs what the guide's example needs besides, in the version of the project's `effect`. */
+const addPlatform = (directory: string): void => {
+  const { version } = JSON.parse(fs.readFileSync(path.join(directory, "node_modules/effect/package.json"), "utf8"))
+  // Without the second, npm could take a later one, which wants a later `effect`.
+  const packages = ["@effect/platform-node", "@effect/platform-node-shared"].map((name) => `${name}@${version}`)
+  run(directory, "npm", ["install", "--no-audit", "--no-fund", "--ignore-scripts", ...packages])
+}
+
 const tarballs = (fits: RegExp) =>
   fs.readdirSync(packed).filter((name) => fits.test(name)).map((name) => path.join(packed, name))
 
@@ -80,12 +88,12 @@ const typeChecks = (directory: string, module: string, moduleResolution: string)
 }
 
 /** Checks the types of all entry points, and answers with what two runs of the guide's example print. */
-const visits = async (directory: string, without?: string): Promise<string> => {
+const visits = async (directory: string): Promise<string> => {
   fs.writeFileSync(path.join(directory, "main.ts"), guideExample())
   const entries = fs.globSync("**/*.ts", { cwd: path.join(root, "packages/distkv/src") })
     .map((file) => file.slice(0, -".ts".length).replaceAll(path.sep, "/"))
     // Importing `register` starts a node.
-    .filter((entry) => entry !== without && entry !== "register")
+    .filter((entry) => entry !== "register")
   const imports = entries.map((entry, i) => `export * as e${i} from "distkv${entry === "index" ? "" : `/${entry}`}"\n`)
   fs.writeFileSync(path.join(directory, "entries.ts"), imports.join(""))
   run(directory, process.execPath, ["entries.ts"])
@@ -201,6 +209,7 @@ describe("the quick rows of npm run toolchains", () => {
 describe("an installed distkv", () => {
   it("runs the guide's example with the latest effect, and is small where only the tag is used", async () => {
     const directory = install("latest", [...tarballs(/^distkv-\d/), "@types/node@24"]) // npm adds Effect
+    addPlatform(directory)
     assert.strictEqual(await visits(directory), "visit 1, visit 2")
     if (isFull) typeChecks(directory, "esnext", "bundler")
     assertPlainTypes(directory, (args) => run(directory, process.execPath, args))
@@ -219,15 +228,12 @@ describe("an installed distkv", () => {
   })
 
   it("runs it with the oldest effect that it takes", async () => {
-    const { dependencies, peerDependencies } = JSON.parse(fs.readFileSync(path.join(root, "package.json"), "utf8"))
-    const oldest = (name: string) => `${name}@${(peerDependencies[name] ?? dependencies[name]).replace("^", "")}`
-    const platform = oldest("@effect/platform-node")
-    // Else npm would take the latest of the third, which wants a later `effect`.
-    const shared = platform.replace("platform-node", "platform-node-shared")
-    const packages = [...tarballs(/^distkv-\d/), oldest("effect"), platform, shared, "@types/node@24"]
-    const directory = install("oldest", packages)
-    // `distkv/effect` implements unstable interfaces, and needs the version that has them.
-    assert.strictEqual(await visits(directory, "effect"), "visit 1, visit 2")
+    const { peerDependencies } = JSON.parse(fs.readFileSync(path.join(root, "package.json"), "utf8"))
+    const pinned = `effect@${peerDependencies.effect.replace("~", "")}`
+    // npm would fail with ERESOLVE here if a dependency of distkv wanted a later `effect`.
+    const directory = install("oldest", ["--save-exact", ...tarballs(/^distkv-\d/), pinned, "@types/node@24"])
+    addPlatform(directory)
+    assert.strictEqual(await visits(directory), "visit 1, visit 2")
     assertWorksWithRequire((args) => run(directory, process.execPath, args))
   })
 

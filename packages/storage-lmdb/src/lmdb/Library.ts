@@ -7,7 +7,7 @@ import type * as Lmdb from "lmdb"
 import { dirname, join } from "node:path"
 
 /** The version in our manifests; a row of `npm run toolchains` compares them. */
-const lmdbVersion = "3.5.9"
+const lmdbVersion = "3.5.12"
 
 interface Library {
   readonly open: typeof Lmdb.open

@@ -44,7 +44,7 @@ export type ClientError = DistKvError | Unreachable
 /** A client that makes no more calls than this, like a command, opens no WebSocket. */
 const httpCalls = 8
 
-// The key names the package that exported this class first. A copy of that version then finds the same service.
+// The key is that of 0.9.0, so that a copy of that version in the same process finds the same service.
 /** The service of a client: the calls of the HTTP interface, with failover between endpoints. */
 export class DistKvClient extends Context.Service<DistKvClient, {
   readonly get: <At extends number | undefined = undefined>(
@@ -100,6 +100,8 @@ export class DistKvClient extends Context.Service<DistKvClient, {
     to?: string,
     options?: CallOptions
   ) => Effect.Effect<typeof TransferredJson.Type, ClientError>
+  /** Switches all features of this version on, so that the cluster can no longer be rolled back. */
+  readonly finishUpgrade: (options?: CallOptions) => Effect.Effect<void, ClientError>
 }>()("@distkv/server/DistKvClient") {
   /** A client of these endpoints. Fails if one of them is not a URL or `HOST:PORT`. */
   static readonly make = (options: ClientOptions): Effect.Effect<typeof DistKvClient.Service, InvalidRequest> =>

@@ -1,5 +1,5 @@
 /** The link to one node over HTTP, against servers in place of a node. */
-import { Forbidden, InvalidRequest, NoLeader, NotFound, Overloaded, type ServiceError } from "@distkv/core"
+import { Forbidden, InvalidRequest, NoLeader, Overloaded, type ServiceError } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Queue, Stream } from "effect"
 import type { ServerResponse } from "node:http"
@@ -82,32 +82,19 @@ describe("a write counts as sent", () => {
     }))
 })
 
-describe("a write as POST", () => {
-  const refusals = {
-    "0.2.0": [new NotFound({ message: "POST is not supported for this path" }), 405],
-    "0.1.0": [new NotFound({ message: "no such route" }), 404],
-    "0.1.0, with a precondition": [new InvalidRequest({ message: "If-Match is for single entries" }), 400],
-    "0.1.0, with a large value": [new InvalidRequest({ message: "too large", tooLarge: true }), 413]
-  } as const
+it.live("a write goes as POST, and a refusal does not make it a PUT", () =>
+  Effect.gen(function*() {
+    const requests: Array<string> = []
+    const { send } = yield* linkTo(
+      yield* serve(({ method, url }, response) => {
+        requests.push(`${method} ${new URL(url!, "http://node").searchParams.get("method")}`)
+        refuse(response, new InvalidRequest({ message: "too large", tooLarge: true }), 413)
+      })
+    )
+    assert.deepStrictEqual([yield* send(set), requests], ["InvalidRequest", ["POST PUT"]])
+  }))
 
-  for (const [node, [error, status]] of Object.entries(refusals)) {
-    it.live(`is tried once at ${node}`, () =>
-      Effect.gen(function*() {
-        const methods: Array<string | undefined> = []
-        const { send } = yield* linkTo(
-          yield* serve(({ method }, response) => {
-            methods.push(method)
-            if (method === "POST") refuse(response, error, status)
-            else response.end(written)
-          })
-        )
-        assert.deepStrictEqual([yield* send(set), yield* send(set)], ["done", "done"])
-        assert.deepStrictEqual(methods, ["POST", "PUT", "PUT"])
-      }))
-  }
-})
-
-it.live("a probe tells the role of a node of any version", () =>
+it.live("a probe tells the role of a node, also of one that hides it", () =>
   Effect.gen(function*() {
     const own = { "distkv-served-by": "n1", "distkv-cluster": "c" }
     const cases = [

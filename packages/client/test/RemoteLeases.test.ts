@@ -1,10 +1,9 @@
 /** The calls for leases of a remote client. */
-import { type CallOptions, DistKv, InvalidRequest, type LeaseId } from "@distkv/core"
+import { type CallOptions, DistKv, type LeaseId } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Effect, Fiber, Latch, Queue } from "effect"
 import { TestClock } from "effect/testing"
 import type { ServerResponse } from "node:http"
-import { problemOf } from "../src/contract/Problem.ts"
 import { DistKvClient, RemoteDistKv } from "../src/index.ts"
 import { listening } from "./listening.ts"
 
@@ -25,23 +24,6 @@ it.effect("wrong options are refused before a request is sent", () =>
       }
     })).pipe(Effect.provide(RemoteDistKv.layer({ endpoints })))
     assert.deepStrictEqual(seen, [])
-  }))
-
-it.live("a grant at a node of 0.2.0 goes without a number, and so is not repeated", () =>
-  Effect.gen(function*() {
-    let grants = 0
-    const refusal = problemOf(new InvalidRequest({ message: "this call takes no idempotency key" }))
-    const node = yield* listening([], ({ headers, url }, response) => {
-      if (url?.startsWith("/v1/sessions") === true) return void response.end('{"session":"2"}')
-      if ("idempotency-key" in headers) return void response.writeHead(refusal.status).end(refusal.body)
-      grants++
-      response.destroy()
-    })
-    const failure = yield* Effect.provide(
-      Effect.flip(DistKv.use(({ leases }) => leases.grant({ ttl: 5000 }, { timeout: "1 minute" }))),
-      RemoteDistKv.layer({ endpoints: [node], webSocket: false })
-    )
-    assert.deepStrictEqual([failure._tag, grants], ["OutcomeUnknown", 1])
   }))
 
 it.effect("a keep-alive leaves a stopped node soon enough for a short lease", () =>

@@ -8,7 +8,7 @@ import { readRange, RemoteDistKv } from "../src/index.ts"
 import { listening } from "./listening.ts"
 
 const lineOf = (key: string) =>
-  `{"key":"${key}","value":"","createRevision":"1","modRevision":"1","version":1,"lease":null}\n`
+  `{"key":"${key}","value":"","createRevision":"1","modRevision":"1","version":1,"lease":null,"ttl":null}\n`
 
 const begin = (response: http.ServerResponse, revision = "7") =>
   response.writeHead(200, { "content-type": "application/x-ndjson", "distkv-revision": revision })
@@ -75,15 +75,14 @@ describe("a range", () => {
       })
   )
 
-  it.live("is not taken from a page, which is all that the first release sends", () =>
+  it.live("is not taken from a reply of another type", () =>
     Effect.scoped(Effect.gen(function*() {
       const node = yield* listening([], (_, response) => {
         response.setHeader("content-type", "application/json")
         response.end('{"revision":"7","entries":[],"more":false}')
       })
       const failure = yield* Effect.flip(keysOf([node]))
-      assert.strictEqual(failure._tag, "InvalidRequest")
-      assert.include(failure.message, "upgrade")
+      assert.strictEqual(failure._tag, "Unreachable")
     })))
 })
 

@@ -62,7 +62,7 @@ describe("a watch over several nodes", () => {
     Effect.scoped(Effect.gen(function*() {
       const seen: Array<string> = []
       const entry = (key: string) =>
-        `{"key":"${key}","value":"","createRevision":"1","modRevision":"1","version":1,"lease":null}`
+        `{"key":"${key}","value":"","createRevision":"1","modRevision":"1","version":1,"lease":null,"ttl":null}`
       const one = yield* listening(seen, (_, response) => {
         begin(response).end(line("present", 4, `,"entries":[${entry("a1")}]`))
       })

@@ -1,5 +1,5 @@
 /** A node that was paused answers a whole request with 408. The request had no effect, and is sent again. */
-import { DeadlineExceeded, DistKv, InvalidRequest } from "@distkv/core"
+import { DeadlineExceeded, DistKv } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { problemOf } from "../src/contract/Problem.ts"
@@ -25,7 +25,6 @@ const afterRefusals = Effect.fnUntraced(
 )
 
 describe.each([
-  ["an older node", problemOf(new InvalidRequest({ message }), 408).body],
   ["a node", problemOf(new DeadlineExceeded({ message }), 408).body],
   ["a proxy", "<html>Request Timeout</html>"]
 ])("after a 408 from %s", (_, body) => {

@@ -63,8 +63,8 @@ it.live("an upgrade counts as refused only if HTTP can serve instead", () =>
       request.url === "/livez" ? response.end("ok\n") : otherwise(request, response)
     const closing = problemOf(new Shutdown())
     const cases: ReadonlyArray<readonly [string, RequestListener, string]> = [
-      ["an older node", (_, response) => response.writeHead(404).end(), "refused"],
-      ["an older node with tokens", (_, response) => response.writeHead(401).end(), "refused"],
+      ["a proxy without the route", (_, response) => response.writeHead(404).end(), "refused"],
+      ["a proxy that asks for a login", (_, response) => response.writeHead(401).end(), "refused"],
       ["a proxy that fails at upgrades", lives((_, response) => response.writeHead(502).end()), "refused"],
       ["a proxy that cuts upgrades", lives((_, response) => response.destroy()), "refused"],
       ["a proxy whose node is down", (_, response) => response.writeHead(502).end(), "unreachable"],

@@ -62,7 +62,6 @@ interface Signatures {
   getLease: [[id: number], CallOptions, LeaseState]
   listLeases: [[], LeaseListOptions, ReadonlyArray<Lease>]
   status: [[], CallOptions, Status]
-  /** Version 0.5.0 ignores the topic, and so gives no details. */
   metrics: [[topic?: DetailsTopic], CallOptions, NodeMetrics & NodeDetails]
   /** Only a node in the caller's own process serves it. */
   join: [[address: string], CallOptions & { readonly learner?: boolean | undefined }, Member]
@@ -82,7 +81,7 @@ export interface NodeDetails {
   readonly calls?: { readonly read: ReadonlyArray<number>; readonly write: ReadonlyArray<number> } | undefined
   /** The details of Redis' owner. */
   readonly redis?: unknown
-  /** Its status with the leader's report. Neither 0.6.0 nor HTTP, whose plain status has that report, gives it. */
+  /** Its status with the leader's report. Absent over HTTP, whose plain status has that report. */
   readonly status?: Status | undefined
 }
 

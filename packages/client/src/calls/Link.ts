@@ -34,7 +34,7 @@ export interface Attempt {
   lose(detail: string): void
 }
 
-/** `leaderless` includes a node that has not joined, or is closing. An older node that leads may report `follower`. */
+/** `leaderless` includes a node that has not joined, or is closing. One that hides its role counts as `follower`. */
 export type NodeRole = "leader" | "follower" | "leaderless"
 
 /** Hears what a link learns about its node. */
@@ -54,7 +54,7 @@ export interface NodeListener {
 
 /** A watch that a node has accepted. */
 export interface OpenWatch {
-  /** Undefined if the node is in no cluster, or too old to say. */
+  /** Undefined if the node is in no cluster. */
   readonly clusterId: string | undefined
   /** The node's revision at the beginning. */
   readonly revision: Revision

@@ -224,7 +224,7 @@ export class Chooser<L extends Probed> implements AttemptEvents<L> {
   #renumber(call: Pending<L>, failure: Failure): void {
     this.#sessions.discard(call)
     for (const attempt of call.attempts.splice(0)) attempt.giveUp()
-    // Up to 0.8.0, a node also says that of a txn which it has just executed, if the past that it reads is gone.
+    // Nothing refuses an outdated node, which may say that of a txn that it has executed, if the past it reads is gone.
     if (call.job.readsPast === true && failure._tag === "SessionExpired") call.noteLoss(failure.message)
     const mayBeginAnew = call.doubt === null && maySendAgain(call, this.#nodes.all)
     if (mayBeginAnew && ++call.renumberings <= maxRenumberings) this.#sessions.number(call)

@@ -11,7 +11,7 @@ import { makePool } from "./Pool.ts"
 
 /** The rejection of `openChannel`. */
 export class NoChannel extends Error {
-  /** True if the endpoint speaks HTTP but refuses the upgrade, as an older node or a proxy does. */
+  /** True if the endpoint speaks HTTP but refuses the upgrade, as a proxy may. */
   readonly isRefused: boolean
   /** `Unreachable`, or `Forbidden` if the node has refused the SSH key. */
   readonly failure: Failure

@@ -40,10 +40,9 @@ const contender = { key: Schema.String, lease: LeaseText, token: RevisionText }
 
 export const ContenderJson = Schema.Struct(contender)
 
-/** Nodes of 0.2.0 send no `holder`. */
 const DescribedJson = Schema.Struct({
   ...contender,
-  holder: Schema.optionalKey(Schema.NullOr(Schema.Struct({ ...identity, requestedAt: Schema.String })))
+  holder: Schema.NullOr(Schema.Struct({ ...identity, requestedAt: Schema.String }))
 })
 
 export const LockQueueJson = Schema.Struct({

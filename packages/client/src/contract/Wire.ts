@@ -49,8 +49,8 @@ const metadata = {
   modRevision: RevisionText,
   version: Schema.Int.check(Schema.isGreaterThanOrEqualTo(1)),
   lease: Schema.NullOr(LeaseText),
-  /** The time to live as it was set, and what is left of it, in milliseconds. Absent from older nodes. */
-  ttl: Schema.optionalKey(Schema.NullOr(Schema.Int)),
+  /** The time to live as it was set, and what is left of it, in milliseconds. */
+  ttl: Schema.NullOr(Schema.Int),
   expiresInMs: Schema.optionalKey(Schema.Int)
 }
 
@@ -161,7 +161,7 @@ export const MemberJson = Schema.Struct({
   voter: Schema.Boolean,
   /** The leader reaches it, and it keeps up. Without a leader: false if the answering node cannot reach it. */
   healthy: Schema.NullOr(Schema.Boolean),
-  /** True if the answering node is connected to it. Absent if that node's transport or version does not say. */
+  /** True if the answering node is connected to it. Absent if that node's transport does not say. */
   connected: Schema.optionalKey(Schema.Boolean),
   lastContactMs: Schema.NullOr(Schema.Number),
   match: Schema.NullOr(LogIndexText),
@@ -171,11 +171,10 @@ export const MemberJson = Schema.Struct({
   missingKeys: Schema.NullOr(Schema.Array(NodeId)),
   /** The progress of the snapshot that it receives; absent if it receives none. */
   snapshot: Schema.optionalKey(SnapshotProgress),
-  // Absent from nodes of the first release.
-  publicKey: Schema.optionalKey(PublicKey),
-  incarnation: Schema.optionalKey(Schema.NullOr(Incarnation)),
-  standing: Schema.optionalKey(Standing),
-  rolledBack: Schema.optionalKey(Schema.NullOr(Schema.Boolean))
+  publicKey: PublicKey,
+  incarnation: Schema.NullOr(Incarnation),
+  standing: Standing,
+  rolledBack: Schema.NullOr(Schema.Boolean)
 })
 export type MemberJson = typeof MemberJson.Type
 
@@ -256,12 +255,11 @@ export const ClusterJson = Schema.Struct({
   refused: Schema.optionalKey(Refusal),
   /** The progress of the snapshot that this node receives; absent if it receives none. */
   snapshot: Schema.optionalKey(SnapshotProgress),
-  // Absent from nodes of the first release.
-  address: Schema.optionalKey(Address),
-  publicKey: Schema.optionalKey(PublicKey),
-  revision: Schema.optionalKey(RevisionText),
+  address: Address,
+  publicKey: PublicKey,
+  revision: RevisionText,
   /** The checks behind `/readyz`. */
-  ready: Schema.optionalKey(ReadinessJson),
+  ready: ReadinessJson,
   /** Absent unless the node is a replica. */
   replica: Schema.optionalKey(ReplicaJson),
   /** Present while a disk is slow, has stalled or has failed. */
@@ -293,8 +291,7 @@ export const MemberChangedJson = Schema.Struct({
   http: Schema.NullOr(Schema.String),
   publicKey: Schema.String,
   standing: Schema.Literals(["voter", "learner", "joining"]),
-  /** Absent from nodes of the first release. */
-  incarnation: Schema.optionalKey(Schema.NullOr(Incarnation))
+  incarnation: Schema.NullOr(Incarnation)
 })
 export type MemberChangedJson = typeof MemberChangedJson.Type
 
@@ -338,6 +335,6 @@ export const entryFrom = (json: Omit<EntryJson, "value">, value: Uint8Array): En
   modRevision: json.modRevision,
   version: json.version,
   leaseId: json.lease,
-  ...(typeof json.ttl === "number" && { ttl: json.ttl }),
+  ...(json.ttl !== null && { ttl: json.ttl }),
   ...(json.expiresInMs !== undefined && { expiresInMs: json.expiresInMs })
 })

@@ -5,7 +5,6 @@ import type { Failure } from "../calls/Link.ts"
 import type { Chooser } from "../choice/Chooser.ts"
 import { maxTimeoutMs } from "../contract/Timeout.ts"
 import type { DistKvClient } from "../DistKvClient.ts"
-import { withAsker } from "../http/FinishUpgrade.ts"
 import type { Asker, Reply } from "../http/Operation.ts"
 import { overHttp } from "../http/OverHttp.ts"
 import { makeReads, makeWrites } from "../service/EntryCalls.ts"
@@ -32,8 +31,7 @@ const makeAsker = (chooser: Chooser<NodeLink>): Asker => ({
 })
 
 export const makeClientCalls = (chooser: Chooser<NodeLink>): Client => {
-  const asker = makeAsker(chooser)
-  const http = overHttp(asker)
+  const http = overHttp(makeAsker(chooser))
   // A command makes one write, for which a session would be a second commit.
   const remote = remoteOverChooser(chooser, 1)
   // This client does not convert failures to those of `DistKv`.
@@ -47,7 +45,7 @@ export const makeClientCalls = (chooser: Chooser<NodeLink>): Client => {
       return Exit.isExit(call) ? second!(...args) : call
     }) as Client[Name]
   }
-  return withAsker({
+  return {
     ...http,
     get: prefer("get"),
     set: prefer("set"),
@@ -55,5 +53,5 @@ export const makeClientCalls = (chooser: Chooser<NodeLink>): Client => {
     list: prefer("list"),
     deleteRange: prefer("deleteRange"),
     txn: prefer("txn")
-  }, asker)
+  }
 }

@@ -1,6 +1,6 @@
 /** A cluster as one `Remote`: each call and stream goes to a node that can serve it. */
-import { type IdempotencyKey, InvalidRequest, monotonicMs, monotonicNow } from "@distkv/core/internal/contract"
-import { Clock, Context, Effect, identity, Stream } from "effect"
+import { type IdempotencyKey, InvalidRequest, monotonicMs } from "@distkv/core/internal/contract"
+import { Clock, Context, Effect, Stream } from "effect"
 import type { Call } from "../calls/Call.ts"
 import { findKind, findLoadGroup, needsLeader, readKey, readsPast } from "../calls/Kinds.ts"
 import type { Attempt, Failure, Link } from "../calls/Link.ts"
@@ -64,24 +64,6 @@ const runCall = <L extends Link & Probed, A, E>(
     toError
   )
 
-/** Nodes of 0.2.0 refuse a number for these calls. */
-const runLeaseCall = <L extends Link & Probed, A>(
-  chooser: Chooser<L>,
-  call: Call,
-  timeoutMs: number
-): Effect.Effect<A, Failure> =>
-  Effect.gen(function*() {
-    const deadline = (yield* monotonicNow) + timeoutMs
-    const numbered = yield* Effect.result(
-      runCall<L, A, Failure>(chooser, call, "write", timeoutMs, "numbered", identity)
-    )
-    if (numbered._tag === "Success" || numbered.failure._tag !== "InvalidRequest") {
-      return yield* Effect.fromResult(numbered)
-    }
-    const leftMs = Math.max(1, deadline - (yield* monotonicNow))
-    return yield* runCall<L, A, Failure>(chooser, call, "write", leftMs, undefined, identity)
-  })
-
 /**
  * The first `unnumbered` writes have no session, which would cost a client that makes only one a second commit. Only a
  * client of its program's own node `mayJoin`.
@@ -100,7 +82,7 @@ export const remoteOverChooser = <L extends Link & Probed>(
       const kind = findKind(call)
       if (kind !== "numberable") return runCall(chooser, call, kind, timeoutMs, readKey(call), toError)
       if (call.name === "grantLease" || call.name === "revokeLease") {
-        return Effect.mapError(runLeaseCall(chooser, call, timeoutMs), toError)
+        return runCall(chooser, call, "write", timeoutMs, "numbered", toError)
       }
       if (writes >= unnumbered) return runCall(chooser, call, "write", timeoutMs, "numbered", toError)
       return Effect.suspend(() =>

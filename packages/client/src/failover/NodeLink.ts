@@ -1,4 +1,4 @@
-/** The link to one address: frames over a WebSocket, or HTTP if the node is older or a proxy refuses the upgrade. */
+/** The link to one address: frames over a WebSocket, or HTTP if a proxy refuses the upgrade. */
 import type { Channel } from "../calls/Channel.ts"
 import type { Link, NodeListener } from "../calls/Link.ts"
 import { Unreachable } from "../calls/Unreachable.ts"
@@ -9,7 +9,7 @@ import { FrameLink } from "../frames/FrameLink.ts"
 import { HttpLink } from "../http/HttpLink.ts"
 import { LazyLink } from "./LazyLink.ts"
 
-/** After a refusal, the upgrade is tried again this often: the node may have been upgraded. */
+/** After a refusal, the upgrade is tried again this often: the proxy or the node may have changed. */
 const retryMs = 30_000
 /** The time limit for opening a WebSocket. */
 const upgradeMs = 10_000

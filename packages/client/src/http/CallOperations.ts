@@ -10,10 +10,9 @@ import * as Store from "./StoreOperations.ts"
 
 type Single = Exclude<CallName, "getMany">
 
-/** A result can be an error, if the node's version cannot give the whole answer. */
-type Prepared<A> = Operation<A | ServiceError> | ServiceError
+type Prepared<A> = Operation<A> | ServiceError
 
-const toMember = ({ address, http, id, incarnation = null, publicKey, standing }: MemberChangedJson): Member => ({
+const toMember = ({ address, http, id, incarnation, publicKey, standing }: MemberChangedJson): Member => ({
   id,
   incarnation,
   publicKey: publicKey as Member["publicKey"],

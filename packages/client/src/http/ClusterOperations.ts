@@ -12,6 +12,7 @@ import {
 import { Result, Schema } from "effect"
 import type { DetailsTopic, NodeDetails } from "../calls/Call.ts"
 import type { HttpCall } from "../connections/Pool.ts"
+import { UpgradedJson } from "../contract/UpgradeWire.ts"
 import { ClusterJson, CompactedJson, MemberChangedJson, RemovedJson, TransferredJson } from "../contract/Wire.ts"
 import { decodeJson, jsonType, type Operation, timed, withQuery } from "./Operation.ts"
 
@@ -92,6 +93,14 @@ const decodeTransferred = decodeJson(TransferredJson)
 
 export const transfer = (to: string | undefined): Operation<typeof TransferredJson.Type> =>
   write({ method: "POST", target: "/v1/cluster/transfer", ...withJson({ to }) }, decodeTransferred)
+
+const decodeUpgraded = decodeJson(UpgradedJson)
+
+export const finishUpgrade: Operation<void> = {
+  kind: "keyed",
+  call: timed({ method: "POST", target: "/v1/cluster/upgrade/finish" }),
+  decode: (reply) => Result.map(decodeUpgraded(reply), () => undefined)
+}
 
 const decodeCompacted = decodeJson(CompactedJson)
 

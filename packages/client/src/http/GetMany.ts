@@ -55,10 +55,9 @@ export const getMany = (
         const entries = txn.success.responses as ReadonlyArray<Entry | null>
         return { entries, revision: txn.success.revision, consistency: "linearizable" }
       }
-      // An older node has no txns, and the limit of a txn counts the keys too.
+      // The limit of a txn counts the keys too.
       const { failure } = txn
-      const isUnfit = failure._tag === "NotFound" || (failure._tag === "InvalidRequest" && failure.tooLarge === true)
-      if (!isUnfit) return yield* Effect.fail(failure)
+      if (failure._tag !== "InvalidRequest" || failure.tooLarge !== true) return yield* Effect.fail(failure)
     }
     const read = (key: string, more: Options) =>
       Effect.flatMap(left, (timeout) => perform(asker, () => Store.get(key, { ...options, ...more }), timeout)).pipe(

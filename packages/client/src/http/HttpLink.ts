@@ -15,12 +15,12 @@ import {
   type Request,
   type SendOptions
 } from "../connections/Pool.ts"
+import { asPost } from "../contract/MethodOverride.ts"
 import { traceHeaders } from "../Tracing.ts"
 import { prepareCall } from "./CallOperations.ts"
 import { getMany } from "./GetMany.ts"
 import { awaitDeath, type Probing } from "./Liveness.ts"
 import { type Asker, describeUnreadable, type Reply } from "./Operation.ts"
-import { Posting } from "./Posting.ts"
 import { judgeRefusal } from "./Refusals.ts"
 import { judgeReadiness, readRole } from "./Roles.ts"
 import { loseStream, openRange, openWatch, type StreamedReply } from "./Streams.ts"
@@ -52,7 +52,6 @@ export class HttpLink implements Link {
   readonly #listener: NodeListener
   readonly #pool: Pool
   readonly #requests = new Set<Request>()
-  readonly #posting = new Posting()
   #role: NodeRole | undefined
   #clusterId: string | undefined
   /** The length of the bodies of the open calls, and the number of those that are large or receive their reply. */
@@ -93,7 +92,7 @@ export class HttpLink implements Link {
         const message = `${this.url} replied with status ${reply.status}, but not as a distkv node does`
         return this.#lose(new Unreachable({ message }))
       }
-      // An older node tells its role only in the replies to calls.
+      // A node hides its role from a caller that it does not know.
       const role = readRole(reply.headers) ?? (this.#role === "leader" ? "leader" : "follower")
       this.#report(serves ? role : "leaderless", reply.headers.get("distkv-cluster") ?? this.#clusterId)
     })
@@ -106,7 +105,6 @@ export class HttpLink implements Link {
     this.#exchange(operation.call, attempt, (reply) => {
       const result = operation.decode(reply)
       if (Result.isFailure(result)) attempt.lose(describeUnreadable(result.failure))
-      else if (result.success instanceof Error) attempt.fail(result.success)
       else attempt.succeed(result.success)
     })
   }
@@ -172,7 +170,7 @@ export class HttpLink implements Link {
     const { timeoutMs, traceparent } = attempt
     const made = make(Math.max(1, Math.ceil(timeoutMs)))
     const call = traceparent === undefined ? made : { ...made, headers: { ...made.headers, traceparent } }
-    const sent = this.#posting.wrap(call)
+    const sent = asPost(call)
     const request = this.#begin(sent, { onSend: () => void (attempt.isSent = true) })
     let isAbandoned = false
     attempt.abandon = () => {
@@ -185,10 +183,6 @@ export class HttpLink implements Link {
         if (reply._tag === "Unreachable") attempt.lose(reply.message)
         this.#lose(reply)
         return reply._tag === "Unreachable" ? undefined : attempt.fail(reply)
-      }
-      if (sent !== call && this.#posting.noteRefusal(reply)) {
-        attempt.isSent = false
-        return this.#exchange(make, attempt, succeed)
       }
       if (reply.status >= 200 && reply.status < 300) {
         this.#hear(reply)

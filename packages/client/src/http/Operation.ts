@@ -31,8 +31,6 @@ export interface Operation<A> {
 
 /** Sends requests to the nodes of its choice. */
 export interface Asker {
-  /** Not used. The released form of this type has it. */
-  readonly all?: ReadonlyArray<unknown>
   /** Returns the reply of the first node that served the call. */
   readonly ask: (
     kind: Kind,

@@ -34,7 +34,8 @@ export const overHttp = (endpoints: Asker): Client => {
     promoteMember: (id, options) => run(options, () => Cluster.changeStanding(id, "promote", options)),
     demoteMember: (id, options) => run(options, () => Cluster.changeStanding(id, "demote", options)),
     updateAddress: (id, address, options) => run(options, () => Cluster.updateAddress(id, address)),
-    transfer: (to, options) => run(options, () => Cluster.transfer(to))
+    transfer: (to, options) => run(options, () => Cluster.transfer(to)),
+    finishUpgrade: (options) => run(options, () => Cluster.finishUpgrade)
   }
   // Nodes answer each call only with the errors that it declares.
   return calls as Client

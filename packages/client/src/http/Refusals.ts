@@ -13,8 +13,8 @@ export interface NoAnswer {
 const consistencies = ["linearizable", "lease", "stale"] as const
 
 /**
- * A 408 means that a node or a proxy gave up waiting for the request, as after a pause of its process. Older nodes call
- * this `InvalidRequest`. Any other 4xx of a proxy also means that it did not pass the request on.
+ * A 408 means that a node or a proxy gave up waiting for the request, as after a pause of its process. Any other 4xx of
+ * a proxy also means that it did not pass the request on.
  */
 export const judgeRefusal = (
   url: string,

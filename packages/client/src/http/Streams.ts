@@ -2,7 +2,6 @@
 import {
   type EntriesOptions,
   type Entry,
-  InvalidRequest,
   millisOf,
   type Revision,
   type WatchMessage,
@@ -109,12 +108,6 @@ export const openRange = Effect.fnUntraced(function*(
 ): Effect.fn.Return<OpenRange, Failure, Scope.Scope> {
   const deadline = timeout === undefined ? undefined : `${Math.ceil(millisOf(timeout))}ms`
   const { body, headers, untilDead } = yield* open(withQuery("/v1/kv", { ...query, timeout: deadline }), linesType)
-  // The first release answers with a page.
-  if (headers.get("content-type") !== linesType) {
-    return yield* new InvalidRequest({
-      message: "this node's version is too old to send a range of any size; upgrade the node, or use pages"
-    })
-  }
   const revision = yield* Effect.mapError(decodeRevision(headers.get("distkv-revision")), unreadable)
   let isComplete = false
   const decodeLines = (lines: ReadonlyArray<string>): Stream.Stream<Entry, Unreachable> => {

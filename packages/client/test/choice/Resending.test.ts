@@ -87,7 +87,7 @@ it("they do not if a later write to their key has left in another session", () =
 })
 
 // fails-with: client-renumbers-a-txn-that-reads-the-past
-it("a txn that reads the past gets no new number, since a node of 0.8.0 may have executed it", () => {
+it("a txn that reads the past gets no new number, since an outdated node may have executed it", () => {
   const { a, writes } = begin(1, true)
   a.attempts.pop()!.fail(expired)
   assert.deepStrictEqual([writes[0]!.failure?._tag, a.openings, a.attempts], ["OutcomeUnknown", [], []])

@@ -1,4 +1,4 @@
-/** Tests lists of any size against nodes of every version. */
+/** Tests lists of any size against servers in place of a node. */
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import * as http from "node:http"
@@ -12,7 +12,8 @@ const entryOf = (key: string) => ({
   createRevision: "1",
   modRevision: "1",
   version: 1,
-  lease: null
+  lease: null,
+  ttl: null
 })
 
 /** Starts a server in place of a node, and returns its URL. */
@@ -49,25 +50,13 @@ const keysOf = (url: string, limit?: number) =>
   )
 
 describe("a list of any size", () => {
-  for (
-    const [members, status, code] of [
-      ["from a node of the first release", 400, "InvalidRequest"],
-      ["while a member runs the first release", 503, "DeadlineExceeded"]
-    ] as const
-  ) {
-    it.live(`${members}, it is read in pages`, () =>
-      Effect.scoped(Effect.gen(function*() {
-        let refused = 0
-        const url = yield* listening((query, response) => {
-          if (!query.has("atRevision")) return page(query, response)
-          refused++
-          refuse(response, status, code)
-        })
-        assert.deepStrictEqual(yield* keysOf(url), keys)
-        assert.strictEqual(refused, 1, "a refusal may take as long as the time limit of the call")
-        assert.deepStrictEqual(yield* keysOf(url, 1200), keys.slice(0, 1200))
-      })))
-  }
+  it.live("fails if a later page cannot be read at the revision of the first one", () =>
+    Effect.scoped(Effect.gen(function*() {
+      const url = yield* listening((query, response) =>
+        query.has("atRevision") ? refuse(response, 400, "InvalidRequest") : page(query, response)
+      )
+      assert.strictEqual((yield* Effect.flip(keysOf(url, 1200)))._tag, "InvalidRequest")
+    })))
 
   it.live("all pages have the revision of the first one", () =>
     Effect.scoped(Effect.gen(function*() {
@@ -78,18 +67,5 @@ describe("a list of any size", () => {
       })
       assert.deepStrictEqual(yield* keysOf(url, 2200), keys.slice(0, 2200))
       assert.deepStrictEqual(revisions, [null, "9", "9"])
-    })))
-
-  it.live("no entry is printed twice if the rest can only be had from an older node", () =>
-    Effect.scoped(Effect.gen(function*() {
-      const url = yield* listening((query, response) => {
-        if (query.has("atRevision")) return page(query, response)
-        response.writeHead(200, { "content-type": "application/x-ndjson", "distkv-revision": "9" })
-        response.end(`${JSON.stringify(entryOf("k0000"))}\n`)
-      })
-      const seen: Array<string> = []
-      const entries = yield* listEntries({ urls: [url] }, {}, undefined)
-      const failure = yield* Effect.flip(Stream.runForEach(entries, ({ key }) => Effect.sync(() => seen.push(key))))
-      assert.deepStrictEqual([failure._tag, seen], ["InvalidRequest", ["k0000"]])
     })))
 })

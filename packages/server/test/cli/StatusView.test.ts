@@ -5,6 +5,8 @@ import { Schema } from "effect"
 import { stripVTControlCharacters } from "node:util"
 import { memberTable, statusLines } from "../../src/cli/commands/StatusView.ts"
 
+const publicKey = `ssh-ed25519 ${"A".repeat(68)}` as MemberJson["publicKey"]
+
 const memberOf = (n: number, over: Partial<MemberJson> = {}): MemberJson => ({
   id: `n${n}` as NodeId,
   address: `127.0.0.1:1200${n}`,
@@ -16,9 +18,13 @@ const memberOf = (n: number, over: Partial<MemberJson> = {}): MemberJson => ({
   lastContactMs: 3,
   match: null,
   lag: 0,
-  version: "0.1.0",
+  version: "0.9.0",
   fingerprint: "SHA256:x",
   missingKeys: [],
+  publicKey,
+  incarnation: null,
+  standing: "voter",
+  rolledBack: false,
   ...over
 })
 
@@ -34,6 +40,10 @@ const clusterOf = (members: ReadonlyArray<MemberJson>, over: Partial<ClusterJson
   commit: 9 as ClusterJson["commit"],
   applied: 9 as ClusterJson["applied"],
   failureTolerance: 1,
+  address: "127.0.0.1:12003" as ClusterJson["address"],
+  publicKey,
+  revision: 7 as ClusterJson["revision"],
+  ready: { leader: true, applied: true, storage: true, open: true, member: true },
   members,
   ...over
 })

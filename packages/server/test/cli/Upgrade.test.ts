@@ -39,16 +39,10 @@ it.live("an upgraded node names its way back, until the command finishes the upg
   ).pipe(Effect.provideService(ProgramLevel, () => level))
 })
 
-it.live.each([[5, 0], [4, 1], [3, 1], [2, 1], [1, 1]])(
-  "at level %i, the command ends with %i for a token that may only write",
-  ([first, status]) => {
-    let level = first!
-    return onGuarded(function*({ create, kv, url }) {
-      const env = { DISTKV_TOKEN: yield* create("deploy", "write") }
-      level = 5
-      const result = yield* runInProcess(["upgrade", "--finish", "--endpoint", url], { env })
-      assert.strictEqual(Math.sign(result.status), status, result.stderr)
-      assert.strictEqual(findNodeCalls(kv)?.readLevel(), first)
-    }).pipe(Effect.provideService(ProgramLevel, () => level))
-  }
-)
+it.live("a token that may only write cannot finish an upgrade", () =>
+  onGuarded(function*({ create, url }) {
+    const env = { DISTKV_TOKEN: yield* create("deploy", "write") }
+    const { status, stderr } = yield* runInProcess(["upgrade", "--finish", "--endpoint", url], { env })
+    assert.notStrictEqual(status, 0)
+    assert.include(stderr, "admin")
+  }))

@@ -21,7 +21,11 @@ const member = (id: string): Member => ({
   lag: 0,
   version: "1",
   fingerprint: "",
-  missingKeys: []
+  missingKeys: [],
+  publicKey: "",
+  incarnation: null,
+  standing: "voter",
+  rolledBack: false
 })
 
 const cluster = (third: Partial<Member> = {}, changes: Partial<Cluster> = {}): Cluster => ({
@@ -33,6 +37,10 @@ const cluster = (third: Partial<Member> = {}, changes: Partial<Cluster> = {}): C
   commit: "1",
   applied: "1",
   failureTolerance: 1,
+  address: "a:1",
+  publicKey: "",
+  revision: "1",
+  ready: { leader: true, applied: true, storage: true, open: true, member: true },
   members: [member("a"), member("b"), { ...member("c"), ...third }],
   ...changes
 })
@@ -175,7 +183,8 @@ describe("the dashboard's model", () => {
       value: "",
       createRevision: "1",
       modRevision: "1",
-      version: 1
+      version: 1,
+      ttl: null
     }))
     assert.deepStrictEqual(queuesOf({ entries, more: true }).map(({ name }) => name), ["a"])
     assert.lengthOf(queuesOf({ entries, more: false }), 2)

@@ -1,14 +1,13 @@
 /** `status`, `member`, `transfer` and `upgrade`: commands about the cluster, sent to any node over HTTP. */
-import { ClusterJson, finishUpgrade, type MemberChangedJson } from "@distkv/client/internal"
+import { ClusterJson, type MemberChangedJson } from "@distkv/client/internal"
 import { SettingText } from "@distkv/core/internal"
-import { explainUnsupported, makeUpgradeRequest } from "@distkv/jobs/internal"
 import { type Duration, Effect, Schema } from "effect"
 import { Argument, Command } from "effect/cli"
 import * as fs from "node:fs"
 import { connect } from "../Connection.ts"
 import { type CommandFailed, failed } from "../ExitStatus.ts"
 import { type EndpointFlags, endpoints, Json, timeout, toggle, valued } from "../Flags.ts"
-import { noteLine, printJson, printLine, styled } from "../Output.ts"
+import { printJson, printLine, styled } from "../Output.ts"
 import { describeUpgrade, memberTable, statusLines } from "./StatusView.ts"
 
 const fetchCluster = (flags: {
@@ -149,25 +148,6 @@ export const upgradeCommand = Command.make("upgrade", {
         : printLine(describeUpgrade(cluster))
     }
     const store = yield* connect(flags.endpoints)
-    const use = "distkv upgrade --finish"
-    const options = { timeout: flags.timeout }
-    const finishFirstLevel = Effect.mapError(
-      Effect.suspend(() => store.txn(makeUpgradeRequest("upgrade/", use), options)),
-      (error) => error._tag === "InvalidRequest" ? explainUnsupported(use, error) : error
-    )
-    yield* Effect.catchTags(finishUpgrade(store, options), {
-      // A node of 0.5.0 lacks the route. It knows only level 1, and the claim that finishes that.
-      NotFound: () =>
-        Effect.andThen(
-          finishFirstLevel,
-          noteLine("this node runs 0.5.0, so only the upgrade to that version could be finished")
-        ),
-      // The command of 0.5.0 needs only the role `write`, so that role still succeeds if nothing else is left to do.
-      Forbidden: (refusal) =>
-        Effect.flatMap(
-          Effect.andThen(finishFirstLevel, fetchCluster(flags)),
-          ({ upgrade }) => upgrade == null ? Effect.void : Effect.fail(refusal)
-        )
-    })
+    yield* store.finishUpgrade({ timeout: flags.timeout })
     yield* (yield* Json) ? printJson({ upgrade: null }) : printLine("the upgrade is finished")
   })).pipe(Command.withDescription("Show whether an upgrade can still be rolled back, or finish it"))

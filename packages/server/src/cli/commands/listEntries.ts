@@ -21,47 +21,27 @@ export const listEntries = Effect.fnUntraced(function*(
 ) {
   const { DistKvClient, readRange } = yield* Effect.promise(() => import("@distkv/client"))
   const options = yield* clientOptions(endpoints)
-  const store = yield* DistKvClient.make(options)
-  if (limit !== undefined) return readPages(store, range, limit)
-  let hasBegun = false
-  return readRange(options, range).pipe(
-    Stream.map((entry) => {
-      hasBegun = true
-      return entry
-    }),
-    // Nodes of the first release only send pages. The pages begin at the first entry, so it must not be printed yet.
-    Stream.catchTag(
-      "InvalidRequest",
-      (refusal): Entries => hasBegun ? Stream.fail(refusal) : readPages(store, range, Number.POSITIVE_INFINITY)
-    )
-  )
+  const entries: Entries = limit === undefined
+    ? readRange(options, range)
+    : readPages(yield* DistKvClient.make(options), range, limit)
+  return entries
 })
 
 interface Position {
-  readonly after?: string | undefined
-  /** The revision of the first page; null if the cluster cannot read the past. */
-  readonly atRevision?: number | null | undefined
+  readonly after?: string
+  /** The revision of the first page. */
+  readonly atRevision?: number
   readonly left: number
 }
 
-/**
- * All pages have the revision of the first one. As long as a member runs the first release, each page shows the entries
- * as they are when it is read.
- */
+/** All pages have the revision of the first one. */
 const readPages = (store: Store, range: Range, limit: number): Entries =>
-  Stream.paginate({ left: limit }, ({ after, atRevision, left }: Position) =>
+  Stream.paginate({ left: limit }, ({ left, ...position }: Position) =>
     Effect.gen(function*() {
-      const options = { ...range, ...(after === undefined ? {} : { after }), limit: Math.min(left, pageEntries) }
-      const same = typeof atRevision === "number"
-        ? yield* retryStep(store.list({ ...options, atRevision }), range).pipe(
-          Effect.catchTags({ InvalidRequest: () => Effect.succeed(null), DeadlineExceeded: () => Effect.succeed(null) })
-        )
-        : null
-      const { entries, more, revision } = same ?? (yield* retryStep(store.list(options), range))
-      const rest = {
-        after: entries.at(-1)?.key,
-        atRevision: same !== null || atRevision === undefined ? revision : null,
-        left: left - entries.length
-      }
-      return [entries, more && rest.left > 0 ? Option.some(rest) : Option.none()] as const
+      const page = store.list({ ...range, ...position, limit: Math.min(left, pageEntries) })
+      const { entries, more, revision } = yield* retryStep(page, range)
+      const after = entries.at(-1)?.key
+      const goesOn = more && after !== undefined && left > entries.length
+      const rest = goesOn ? Option.some({ after, atRevision: revision, left: left - entries.length }) : Option.none()
+      return [entries, rest] as const
     }))

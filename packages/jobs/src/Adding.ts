@@ -29,7 +29,7 @@ export const makeElementOps = (
   return [Op.set(queue.element + ready.id, value), Op.set(readyKey(queue, ready), readyValue(ready))]
 }
 
-/** The id must be free. `isCustomId` makes older workers remember it too. */
+/** The id must be free. `isCustomId` tells the worker to remember it after the job's end. */
 export const makeAddOps = (queue: StoredQueue, job: NewJob): ReadonlyArray<SetOp> => {
   const { addedAt, attempts, id, json, priority = defaultPriority, remember = 0, traceparent, turn, visibleAt } = job
   const place = placeOf({ priority, turn, visibleAt })

@@ -60,7 +60,7 @@ export type Claimant = typeof Claimant.Type
 
 const decodeClaimant = Schema.decodeOption(Schema.fromJsonString(Claimant))
 
-/** The value of a `claim` or `hung` entry. That of an older worker has no fields. */
+/** The value of a `claim` or `hung` entry. A stored one may be empty, and then has no fields. */
 export const readClaimant = (value: Uint8Array): Claimant => Option.getOrElse(decodeClaimant(textOf(value)), () => ({}))
 
 /** The value of a `settled/kept` entry. The result, and then the payload, are left out if they do not fit. */

@@ -1,15 +1,6 @@
 /** All calls of a job queue but `work`, so that a process which only adds jobs loads no worker. */
+import { capture, type Checked, type Codec, Guard, InvalidRequest, Op } from "@distkv/core/internal/contract"
 import {
-  capture,
-  type Checked,
-  type Codec,
-  Guard,
-  InvalidRequest,
-  Op,
-  type ServiceError
-} from "@distkv/core/internal/contract"
-import {
-  defaultPriority,
   forEachCommit,
   identifyStore,
   invalid,
@@ -29,7 +20,6 @@ import { checkJobOptions, checkName, checkQueueOptions, type JobTerms, type Queu
 import { setPaused } from "./Pausing.ts"
 import { segment } from "./Segments.ts"
 import { findCarriers, makeSharedTxn, type SharedTxn } from "./SharedTxns.ts"
-import { requireStoreClaims } from "./StoreClaim.ts"
 
 /** What a worker needs of its queue. */
 export interface JobSource<A> {
@@ -79,11 +69,7 @@ const prepareJob = Effect.fnUntraced(function*(queue: StoredQueue, draft: Draft)
   return { id, now, ops: makeAddOps(queue, job) }
 })
 
-const checkSupport = (queue: StoredQueue, drafts: ReadonlyArray<Draft>): Effect.Effect<void, ServiceError> =>
-  drafts.every(({ priority }) => priority === defaultPriority) ? Effect.void : requireStoreClaims(queue, "priority")
-
 const addJob = Effect.fnUntraced(function*(queue: StoredQueue, draft: Draft) {
-  yield* checkSupport(queue, [draft])
   const { id, now, ops: sets } = yield* prepareJob(queue, draft)
   const ops = draft.replacesKept ? [...sets, Op.delete(queue.kept + segment(id))] : sets
   const blocks = (stamp: string): boolean =>
@@ -100,15 +86,8 @@ const addJobs = (queue: StoredQueue, drafts: ReadonlyArray<Draft>): ReturnType<P
     const add = (draft: Draft) => note(addJob(queue, draft), ({ duplicate }) => !duplicate)
     return Effect.forEach(groups, (group) => forEachCommit(group, add, "unbounded"))
   })
-  return Effect.andThen(checkSupport(queue, drafts), Effect.map(added, Arr.flatten))
+  return Effect.map(added, Arr.flatten)
 }
-
-/** `ops` fails only for invalid jobs. An outage is left to the txn that gets the operations. */
-const makeOps = (queue: StoredQueue, draft: Draft): ReturnType<ProducerCalls<never>["ops"]> =>
-  checkSupport(queue, [draft]).pipe(
-    Effect.catch((error) => error._tag === "InvalidRequest" ? Effect.fail(error) : Effect.void),
-    Effect.andThen(Effect.map(prepareJob(queue, draft), ({ ops }) => ops))
-  )
 
 /** Payloads are encoded, and options read, when a call is made. The codec must write JSON. */
 export const makeProducer = <A, In>(
@@ -153,7 +132,7 @@ export const makeProducer = <A, In>(
     ops: (data, options) =>
       Effect.flatMap(makeDraft(data, options), (draft) =>
         draft.id === undefined
-          ? makeOps(queue, draft)
+          ? Effect.map(prepareJob(queue, draft), ({ ops }) => ops)
           : refuse("ops takes no id, since operations cannot detect a duplicate: use add, or give the txn a guard")),
     ...makeManagementCalls(queue, terms)
   }

@@ -22,7 +22,6 @@ export { checkCloseOptions, checkWorkOptions, defaultShutdownMs } from "./Option
 export { makeProducer } from "./Producer.ts"
 export { escape, hash, isHash, segment, unescape } from "./Segments.ts"
 export { makeSharedTxn, type SharedTxn } from "./SharedTxns.ts"
-export { explainUnsupported, makeUpgradeRequest } from "./StoreClaim.ts"
 export type { Handler, StopReason } from "./worker/Attempt.ts"
 export { warnOfFailedJob } from "./worker/Claim.ts"
 export type { Ending } from "./worker/Ending.ts"

@@ -1,8 +1,7 @@
 /**
  * Decides which of the living declarations of a schedule holds, and which of their processes adds the next job.
  *
- * The newest declaration holds. A process of 0.4.0 stores its pattern in the record, then writes an empty `declared`
- * entry, and from then on follows the record. So whoever replaces its pattern keeps a copy, to put it back later.
+ * The newest declaration holds.
  */
 import type { Entry } from "@distkv/core/internal/contract"
 import { type Declaration, type Presence, readPresence } from "./Layout.ts"
@@ -12,36 +11,20 @@ export interface Declarer extends Presence {
   readonly order: number
 }
 
-/** The newest comes first. */
+/** The newest comes first. An entry without a declaration has no say. */
 export const sortDeclarers = (entries: ReadonlyArray<Entry>): ReadonlyArray<Declarer> =>
-  entries.map(({ createRevision, key, value }) => {
+  entries.flatMap(({ createRevision, key, value }) => {
     const presence = readPresence(value)
     // An order from before a restore may lie ahead of the store's revisions.
-    return { ...presence, key, order: Math.min(presence.order ?? Infinity, createRevision) }
+    return presence === null ? [] : [{ ...presence, key, order: Math.min(presence.order ?? Infinity, createRevision) }]
   }).toSorted((a, b) => b.order - a.order)
 
-export const isSameDeclaration = (a: Declaration, b: Declaration | undefined): boolean =>
-  a.pattern === b?.pattern && a.timeZone === b.timeZone && a.missed === b.missed
+export const isSameDeclaration = (a: Declaration, b: Declaration): boolean =>
+  a.pattern === b.pattern && a.timeZone === b.timeZone && a.missed === b.missed
 
-/** The `legacy` of a new declaration. */
-export const findLegacy = (stored: Declaration | null, declarers: ReadonlyArray<Declarer>): Declaration | undefined => {
-  if (stored === null || declarers.every(({ declaration }) => declaration !== undefined)) return undefined
-  const { missed, name, pattern, timeZone } = stored
-  return declarers[0]?.declaration === undefined ? { name, pattern, timeZone, missed } : declarers[0].legacy
-}
-
-/** The declaration that must replace the stored one, or null. `previous` was the newest declarer before. */
-export const findSuccessor = (
-  stored: Declaration,
-  [newest]: ReadonlyArray<Declarer>,
-  previous: Declarer | undefined
-): Declaration | null => {
-  if (newest === undefined) return null
-  const hasLeft = previous !== undefined && previous.order > newest.order
-  const legacy = hasLeft && isSameDeclaration(stored, previous.declaration) ? previous.legacy : undefined
-  const wanted = newest.declaration ?? legacy
-  return wanted === undefined || isSameDeclaration(stored, wanted) ? null : wanted
-}
+/** The declaration that must replace the stored one, or null. */
+export const findSuccessor = (stored: Declaration, [newest]: ReadonlyArray<Declarer>): Declaration | null =>
+  newest === undefined || isSameDeclaration(stored, newest.declaration) ? null : newest.declaration
 
 const firstLagMs = 500
 

@@ -3,7 +3,7 @@
  *
  *     cron/<name>                             the declaration that holds, and the instants that are closed
  *     cron/<name>/declared/<lease>-<random>   the `Presence` of one declaration, on the lease of its process
- *     cron/<name>/declared/<lease>            empty, on the lease of a process of 0.4.0 that declares it
+ *     cron/<name>/declared/<lease>            an empty entry, which stored data may hold until its lease ends
  *     cron/<name>/succeeded                   the id of the last job that succeeded, stored with its completion
  */
 import type { DistKv } from "@distkv/core/internal/contract"
@@ -63,15 +63,13 @@ const decodeRecord = Schema.decodeOption(Schema.fromJsonString(ScheduleRecord))
 export const readSchedule = (value: Uint8Array): Option.Option<ScheduleRecord> => decodeRecord(textOf(value))
 
 const Presence = Schema.Struct({
-  declaration: Schema.optional(Declaration),
+  declaration: Declaration,
   /** The revision that created its first entry, if this is a later one. */
-  order: Schema.optional(Schema.Int),
-  /** What the processes of 0.4.0 had declared before it. */
-  legacy: Schema.optional(Declaration)
+  order: Schema.optional(Schema.Int)
 })
 export type Presence = typeof Presence.Type
 
 const decodePresence = Schema.decodeOption(Schema.fromJsonString(Presence))
 
-/** That of 0.4.0 has no fields. */
-export const readPresence = (value: Uint8Array): Presence => Option.getOrElse(decodePresence(textOf(value)), () => ({}))
+/** Null for a value that holds no declaration, such as an empty one. */
+export const readPresence = (value: Uint8Array): Presence | null => Option.getOrNull(decodePresence(textOf(value)))

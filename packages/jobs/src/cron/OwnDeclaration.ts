@@ -1,24 +1,15 @@
 /**
  * Keeps one declaration of this process in the store, and the newest living one in the schedule's record.
  *
- * Call `findRank` with each view, and `announce` if it finds none. Otherwise call `findCorrection`. `withdraw` is last.
+ * Call `findRank` with each view, and `announce` if it finds none. `withdraw` is last.
  */
 import { Op, type ServiceError } from "@distkv/core/internal/contract"
 import { isTransient, type ProcessLease } from "@distkv/core/internal/jobs"
 import { Effect, Random } from "effect"
-import { type Declarer, findLegacy, findSuccessor, isSameDeclaration } from "./Declarers.ts"
-import type { Declaration, Presence, ScheduleRecord, StoredSchedule } from "./Layout.ts"
+import { type Declarer, findSuccessor, isSameDeclaration } from "./Declarers.ts"
+import type { Declaration, Presence, StoredSchedule } from "./Layout.ts"
 import { readView, type ScheduleView, writeRecord } from "./Records.ts"
 import { applyDeclaration } from "./Timing.ts"
-
-/** A stored pattern of unknown origin stays for this long, because 0.4.0 writes its `declared` entry afterwards. */
-const unannouncedMs = 5000
-
-export interface Correction {
-  readonly record: ScheduleRecord
-  /** The time from which it is to be stored. */
-  readonly at: number
-}
 
 export class OwnDeclaration {
   private readonly schedule: StoredSchedule
@@ -31,9 +22,6 @@ export class OwnDeclaration {
   private isUnconfirmed = false
   /** Its entry, as it was last read. */
   private self: Declarer | undefined
-  /** The newest declarer when the record last needed no correction. */
-  private previous: Declarer | undefined
-  private wrongSince = Infinity
 
   constructor(schedule: StoredSchedule, declaration: Declaration, lease: ProcessLease) {
     this.schedule = schedule
@@ -59,24 +47,14 @@ export class OwnDeclaration {
       this.suffix ??= Math.abs(yield* Random.nextInt).toString(36)
       this.key = `${schedule.declared}${lease}-${this.suffix}`
       this.isUnconfirmed = true
-      const legacy = self === undefined ? findLegacy(record, declarers) : self.legacy
-      const presence: Presence = { declaration, order: self?.order, legacy }
+      const presence: Presence = { declaration, order: self?.order }
       const newer = declarers.find(({ order }) => order > (self?.order ?? Infinity))
-      const holding = newer === undefined ? declaration : newer.declaration ?? record ?? declaration
+      const holding = newer?.declaration ?? declaration
       const then = [Op.set(this.key, JSON.stringify(presence), { lease })]
       yield* writeRecord(schedule, view, applyDeclaration(record, holding, now), { if: [], then }).pipe(
         Effect.catchTag("LeaseNotFound", () => this.lease.abandon(lease))
       )
     })
-  }
-
-  /** Null if the record has the declaration that holds. */
-  findCorrection(record: ScheduleRecord, { declarers, now }: ScheduleView): Correction | null {
-    const successor = findSuccessor(record, declarers, this.previous)
-    this.wrongSince = successor === null ? Infinity : Math.min(this.wrongSince, now)
-    if (successor === null) this.previous = declarers[0]
-    const waitMs = isSameDeclaration(record, this.previous?.declaration) ? 0 : unannouncedMs
-    return successor && { record: applyDeclaration(record, successor, now), at: this.wrongSince + waitMs }
   }
 
   /** Deletes the entry, whose lease may live on, and stores the declaration that holds then. It is safe to repeat. */
@@ -91,7 +69,7 @@ export class OwnDeclaration {
         this.findRank(view)
         const others = declarers.filter((one) => one.key !== key)
         const isInForce = record !== null && isSameDeclaration(record, declaration)
-        const successor = isInForce ? findSuccessor(record, others, this.self) : null
+        const successor = isInForce ? findSuccessor(record, others) : null
         if (successor === null && !this.isUnconfirmed) return yield* deleteEntry
         // Any write of the record also fails the guard of an announcement that arrives late.
         const next = applyDeclaration(record, successor ?? record ?? declaration, now)

@@ -1,4 +1,4 @@
-/** Rewrites the short forms of cron patterns. Only the result is stored, since 0.4.0 cannot parse them. */
+/** Rewrites the short forms of cron patterns. Only the result is stored, so equal patterns have one text. */
 
 export const nicknames: ReadonlyMap<string, string> = new Map([
   ["@yearly", "0 0 1 1 *"],

@@ -9,12 +9,12 @@ import { type InvalidRequest, type ServiceError, warnSparingly } from "@distkv/c
 import { untilAvailable } from "@distkv/core/internal/jobs"
 import { type Context, Effect, Fiber, Random, type Result } from "effect"
 import { wallTime } from "../Layout.ts"
-import { chooseLag } from "./Declarers.ts"
+import { chooseLag, findSuccessor } from "./Declarers.ts"
 import { type Instants, parseInstants } from "./Instants.ts"
 import type { ScheduleRecord, StoredSchedule } from "./Layout.ts"
 import type { OwnDeclaration } from "./OwnDeclaration.ts"
 import { formatInstant, makeJobTxn, readView, type ScheduleView, writeRecord } from "./Records.ts"
-import { type Due, findDue, findUpcoming, graceMs, isFarBehind } from "./Timing.ts"
+import { applyDeclaration, type Due, findDue, findUpcoming, graceMs, isFarBehind } from "./Timing.ts"
 import type { Sleeper, Wakeups } from "./Wakeups.ts"
 
 const pauseAfterRefusalMs = 5000
@@ -108,9 +108,9 @@ export class Ticker implements Sleeper {
       this.since = Math.min(this.since, now)
       const rank = own.findRank(view)
       if (record === null || rank === null) return yield* Effect.as(own.announce(view), null)
-      const correction = own.findCorrection(record, view)
-      if (correction !== null && correction.at <= now) {
-        return yield* Effect.as(writeRecord(schedule, view, correction.record), null)
+      const successor = findSuccessor(record, view.declarers)
+      if (successor !== null) {
+        return yield* Effect.as(writeRecord(schedule, view, applyDeclaration(record, successor, now)), null)
       }
       const instants = yield* Effect.fromResult(this.parse(record))
       const lagMs = view.modRevision === this.closedAt ? 0 : chooseLag(rank, this.jitter ??= yield* Random.next)
@@ -118,7 +118,7 @@ export class Ticker implements Sleeper {
       if (due !== null) return yield* Effect.as(this.closeInstant(view, due), null)
       if (isFarBehind(record, now)) yield* this.warn("is over 10 minutes ahead of this process: check all clocks")
       else this.lastWarning = null
-      return Math.min(findUpcoming(record, instants, now - lagMs) + lagMs, correction?.at ?? Infinity)
+      return findUpcoming(record, instants, now - lagMs) + lagMs
     })
   }
 

@@ -17,7 +17,7 @@ import type { JobDetails } from "./ManagementCalls.ts"
 export const toNamedKey = ({ ready }: StoredQueue, { key, value }: Payload): string =>
   `${ready}${readPlace(value)}/${idIn(key)}`
 
-/** An element names its place, unless Effect's `PersistedQueue` has offered it, or an older version has moved it. */
+/** Scans the queue if the element names no place, as one of Effect's `PersistedQueue`, or a place that it has left. */
 export const findReady = Effect.fnUntraced(function*(
   queue: StoredQueue,
   element: Entry,

@@ -22,7 +22,7 @@ export interface FailedElement {
   readonly handle: string
   readonly id: string
   readonly failedAt: number | null
-  /** Null if they were not recorded, as by version 0.2.0. */
+  /** Null if the stored record lacks them. */
   readonly attempts: number | null
   readonly cause: string | null
   readonly payload: string

@@ -1,6 +1,7 @@
 /**
  * Deletes the failed jobs of a queue after `keepFailed`. Their TTL does that too, but it does not cover a `keepFailed`
- * that was lowered, or jobs that failed before 0.9.0. It makes no calls while the queue has none, and is idle.
+ * that was lowered, or jobs that are stored without a TTL. It makes no calls while the queue has none, and is
+ * idle.
  */
 import { Effect, type Fiber } from "effect"
 import { forget } from "../inspection/Settled.ts"

@@ -10,20 +10,17 @@ import { Deferred, Effect, Exit, type Fiber } from "effect"
 import type { QueueListener } from "../JobWatches.ts"
 import type { StoredQueue } from "../Layout.ts"
 import type { Carrier, Write } from "../SharedTxns.ts"
-import { type Claimed, claimInStore, explainUnsupported, isUnsupported } from "../StoreClaim.ts"
+import { type Claimed, claimInStore } from "../StoreClaim.ts"
 import { Availability } from "./Availability.ts"
 import { readClaims } from "./Claim.ts"
 import type { Consumer, Engine } from "./Engine.ts"
 import { HeldClaims } from "./HeldClaims.ts"
-import { claimWithGuards } from "./LegacyClaim.ts"
 
 type Plan = Pick<JobClaim, "limit" | "maxRunning" | "suspects">
 
 /** The wall clock may jump during a sleep. */
 const longestSleepMs = 60_000
 const pauseMs = { afterRefusal: 5000, afterStaleAnswer: 100 }
-/** After a refusal of the store's claim, completions carry the legacy claim for this long. */
-const legacyMs = 5000
 /** A claim that the watch has reported is looked up if its reply has not come after this time. */
 const unknownClaimMs = 2000
 
@@ -47,9 +44,7 @@ export class Fetcher implements Carrier, QueueListener {
   private isChecking = false
   /** The lease of the last claim. */
   lease: LeaseId | null = null
-  /** These times are monotonic. `legacyUntil` is null once the store has executed a claim. */
-  private legacyUntil: number | null = -Infinity
-  private rivalSeenAt = -Infinity
+  /** These times are monotonic. */
   private pausedUntil = -Infinity
   private timer: { readonly at: number; readonly fiber: Fiber.Fiber<unknown> } | null = null
 
@@ -64,11 +59,6 @@ export class Fetcher implements Carrier, QueueListener {
     this.isWatched = true
     this.availability.noteChanges(events, revision, this.isLimited)
     if (this.held.noteChanges(events, revision, this.lease)) this.checkLater(revision)
-    else if (
-      this.legacyUntil !== null && events.some((event) => event._tag === "Put" && event.entry.leaseId !== null)
-    ) {
-      this.rivalSeenAt = this.engine.now()
-    }
     this.wake()
   }
 
@@ -108,11 +98,9 @@ export class Fetcher implements Carrier, QueueListener {
   }
 
   carry(txn: Write, writes: ReadonlyArray<Write>): Effect.Effect<boolean, ServiceError> | null {
-    const { engine, legacyUntil } = this
+    const { engine } = this
+    if (engine.leaseId === null || this.isUncertain) return null
     const slots = writes.flatMap(({ freeSlot }) => freeSlot ?? [])
-    const mayCarry = legacyUntil === null ||
-      (slots.length > 0 && engine.now() < legacyUntil && this.requests.size === 0)
-    if (!mayCarry || engine.leaseId === null || this.isUncertain) return null
     const plan = this.plan(slots.length, writes.length - slots.length)
     return plan === null || plan.suspects === "take" ? null : this.send(plan, engine.leaseId, txn, slots)
   }
@@ -200,7 +188,7 @@ export class Fetcher implements Carrier, QueueListener {
       this.needsRecovery ||= isUnknown
       if (response !== null) {
         for (const freeSlot of slots) freeSlot()
-        engine.handOut(this, readClaims(queue, response.entries, { claimant, lease, revision: response.claimedAt }))
+        engine.handOut(this, readClaims(queue, response.entries, { claimant, lease, revision: response.revision }))
       }
       this.noteSuspect(plan, response)
       this.reserved -= reserved
@@ -209,7 +197,7 @@ export class Fetcher implements Carrier, QueueListener {
       Deferred.doneUnsafe(request, Exit.void)
       this.wake()
     }
-    return Effect.mapBoth(this.claim(claim, txn), {
+    return Effect.mapBoth(claimInStore(queue, claim, txn), {
       onSuccess: (response) => (end(response, false), response !== null),
       onFailure: (error) => (end(null, error.applied !== "no" || error._tag === "SessionExpired"), error)
     })
@@ -222,23 +210,6 @@ export class Fetcher implements Carrier, QueueListener {
     } else if (suspects === "skip" || response?.hasSuspect !== true) return
     else if (this.suspect === "none") this.suspect = "found"
     if (this.suspect !== "seeking") this.availability.reset()
-  }
-
-  private claim(claim: JobClaim, txn: Write | undefined): Effect.Effect<Claimed | null, ServiceError> {
-    const { engine, queue } = this
-    const legacy = () => claimWithGuards(queue, claim, txn, engine.now() - this.rivalSeenAt < legacyMs)
-    if (claim.maxRunning === 0 && this.legacyUntil !== null && engine.now() < this.legacyUntil && txn !== undefined) {
-      return legacy()
-    }
-    return Effect.matchEffect(claimInStore(queue, claim, txn), {
-      onSuccess: (response) => Effect.sync(() => (this.legacyUntil = null, response)),
-      onFailure: (error) => {
-        if (txn !== undefined || !isUnsupported(error)) return Effect.fail(error)
-        if (claim.maxRunning > 0) return Effect.fail(explainUnsupported("maxRunning", error))
-        this.legacyUntil = engine.now() + legacyMs
-        return legacy()
-      }
-    })
   }
 
   /** A copy of a claim may arrive long after its caller has given up, so the watch has the last word. */

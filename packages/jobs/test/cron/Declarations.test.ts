@@ -1,7 +1,6 @@
 import { InvalidRequest } from "@distkv/core"
 import { Effect } from "effect"
 import { assert, describe, it } from "vitest"
-import { wallTime } from "../../src/Layout.ts"
 import { startWorld } from "./World.ts"
 
 const [first, second, third] = ["*/10 * * * * *", "0 0 1 7 *", "0 0 1 8 *"]
@@ -81,51 +80,15 @@ describe("the newest living declaration of a schedule", () => {
     runUntil(40)
     assert.strictEqual(readPattern(), first)
   })
-})
 
-describe("beside processes of 0.4.0, the newest living declaration", () => {
-  /** Writes what their tickers write, and returns a function that ends the process. */
-  const declareOld = ({ call, cluster }: ReturnType<typeof startWorld>, pattern: string) => {
-    const last = call(() => wallTime)
-    const record = { name: "tick", pattern, timeZone: "UTC", missed: "run", last, gaps: [] }
-    call((kv) => kv.set("cron/tick", JSON.stringify(record)))
-    cluster.run(1000)
+  it("holds beside a newer entry that is empty, as stored data may have one", () => {
+    const { call, declare, readPattern, runs, runUntil } = startWorld()
+    declare("n1", first)
+    const stop = declare("n1", second)
     const { id } = call((kv) => kv.leases.grant({ ttl: "1h" }))
     call((kv) => kv.set(`cron/tick/declared/${id}`, "", { lease: id }))
-    return () => call((kv) => kv.leases.revoke(id))
-  }
-
-  // fails-with: cron-overrules-a-rollback
-  it("holds if it is theirs, and after they have left", () => {
-    const world = startWorld()
-    world.declare("n1", first)
-    const stop = declareOld(world, second)
-    world.runUntil(22)
-    assert.strictEqual(world.readPattern(), second)
     stop()
-    world.runUntil(35)
-    assert.deepStrictEqual(world.runs, [30])
-  })
-
-  // fails-with: cron-forgets-an-old-pattern
-  it("holds when only they remain", () => {
-    const world = startWorld()
-    declareOld(world, first)
-    for (const stop of [second, third].map((pattern) => world.declare("n1", pattern))) {
-      assert.strictEqual(world.readPattern(), third)
-      stop()
-    }
-    assert.strictEqual(world.readPattern(), first)
-  })
-
-  it("holds if it is theirs after a crash", () => {
-    const world = startWorld(3)
-    world.declare("n1", first)
-    declareOld(world, second)
-    world.declare("n2", third, { leaseTtl: "6s" })
-    assert.strictEqual(world.readPattern(), third)
-    world.cluster.crash("n2")
-    world.runUntil(30)
-    assert.strictEqual(world.readPattern(), second)
+    runUntil(15)
+    assert.deepStrictEqual([readPattern(), runs], [first, [10]])
   })
 })

@@ -51,7 +51,7 @@ describe("the instants of a cron pattern", () => {
   })
 
   // fails-with: cron-stores-short-forms
-  it("are stored in a form that 0.4.0 parses", () => {
+  it("are stored in their long form", () => {
     const forms = {
       "@daily": "0 0 * * *",
       " @Weekly ": "0 0 * * 0",

@@ -1,6 +1,5 @@
-/** The log entries, leases and watches that jobs take, and the queue in a cluster without the store's claim. */
-import { type DistKv, ownFeatures } from "@distkv/core"
-import { feature } from "@distkv/core/internal/simulator"
+/** The log entries, leases and watches that jobs take. */
+import type { DistKv } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { Shop } from "./Shop.ts"
@@ -69,11 +68,9 @@ describe("idle workers", () => {
   })
 })
 
-describe("a cluster with a member of 0.4.0", () => {
-  const older = { features: ownFeatures & ~feature.level }
-
-  it("drains a backlog behind more than a page of running jobs, in few log entries", () => {
-    const shop = new Shop({}, older)
+describe("busy workers", () => {
+  it("drain a backlog behind more than a page of running jobs, in few log entries", () => {
+    const shop = new Shop()
     shop.add(140, 1000)
     shop.work("n1", () => Effect.never, { concurrency: 140 })
     shop.cluster.until("the long jobs", () => shop.runs.length === 140)
@@ -83,26 +80,5 @@ describe("a cluster with a member of 0.4.0", () => {
     shop.cluster.run(1500)
     assert.deepStrictEqual([shop.list("done/").length, shop.runs.length], [400, 540])
     assert.isBelow((countEntries(shop) - before) / 400, 0.4)
-  })
-
-  it("refuses pause and priority, and holds a worker with maxRunning back, until it is upgraded", () => {
-    const shop = new Shop({}, older)
-    const errors = shop.call((queue) =>
-      Effect.all([
-        Effect.flip(queue.pause),
-        Effect.flip(queue.add(0, { priority: 1 })),
-        Effect.flip(queue.ops(0, { priority: 5 }))
-      ])
-    )
-    for (const { message } of errors) assert.include(message, "the upgrade cannot be finished")
-    shop.add(1)
-    shop.work("n1", () => Effect.void, { maxRunning: 1 })
-    shop.work("n2", () => Effect.void, {}, "other")
-    shop.cluster.run(1000)
-    assert.isEmpty(shop.runs)
-    shop.cluster.network.announced = ownFeatures
-    shop.cluster.run(1000)
-    shop.call((queue) => queue.add(1, { priority: 1 }), "other")
-    assert.deepStrictEqual(shop.drain(), [0, 1])
   })
 })

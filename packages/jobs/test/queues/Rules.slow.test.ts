@@ -181,7 +181,7 @@ describe("a backlog", () => {
   })
 
   // fails-with: queue-cancel-scans
-  it("is not scanned to cancel a job, even after a retry, unless an older version has stored that", () => {
+  it("is not scanned to cancel a job, even after a retry, unless its element names no place", () => {
     const shop = new Shop({ backoff: "1h" }, sole)
     shop.add(2)
     shop.work("n1", () => Effect.fail("no"))

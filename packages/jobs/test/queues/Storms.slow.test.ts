@@ -1,25 +1,18 @@
-/** Producers and workers of two versions, under kills, partitions and wrong clocks. `DISTKV_SEEDS` runs more seeds. */
-import { ownFeatures } from "@distkv/core"
-import { feature } from "@distkv/core/internal/simulator"
+/** Producers and workers under kills, partitions and wrong clocks. `DISTKV_SEEDS` runs more seeds. */
 import { isFull, listSeeds } from "@distkv/harness"
 import { makePrng } from "@distkv/simulator"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { makeUpgradeRequest } from "../../src/StoreClaim.ts"
 import { checkClaims } from "./ClaimRules.ts"
-import { runOlderWorker } from "./OlderWorker.ts"
 import { Shop } from "./Shop.ts"
-
-const featuresOfThirdRelease = 2 * feature.wideSnapshots - 1
 
 const maxRunning = 5
 
-/** With `isControlled`, all members and workers are new, and use pauses, priorities and `maxRunning`. */
+/** With `isControlled`, the callers use pauses, priorities and `maxRunning`. */
 const runStorm = (seed: number, isControlled: boolean) => {
   const { chance, int, pick } = makePrng(seed)
   const shop = new Shop({ attempts: 100, backoff: 50 }, {
     seed,
-    features: isControlled ? ownFeatures : pick([featuresOfThirdRelease, ownFeatures & ~feature.level, ownFeatures]),
     fuzz: seed % 2 === 0 ? { preemptEvery: int(20, 200) } : undefined,
     clocks: () => ({ wallOffsetMs: int(-3000, 3000), rate: int(98, 102) / 100 })
   })
@@ -37,10 +30,7 @@ const runStorm = (seed: number, isControlled: boolean) => {
     return acknowledged.push(data)
   }))
   const handle = () => Effect.delay(chance(0.15) ? Effect.fail("no") : Effect.void, chance(0.03) ? 3000 : int(0, 200))
-  const start = (id: string) =>
-    !isControlled && id === "n3" && chance(0.6)
-      ? cluster.fork(id, runOlderWorker)
-      : shop.work(id, handle, { concurrency: int(1, 8), ...isControlled && { maxRunning } })
+  const start = (id: string) => shop.work(id, handle, { concurrency: int(1, 8), ...isControlled && { maxRunning } })
   const workers = new Map(cluster.ids.map((id) => [id, start(id)]))
   for (let round = 0; round < 10; round++) {
     for (let n = int(5, 40); n > 0; n--) cluster.fork(pick(cluster.ids), Effect.delay(produce, int(0, 300)))
@@ -54,8 +44,6 @@ const runStorm = (seed: number, isControlled: boolean) => {
     else workers.set(victim, start(victim))
     cluster.run(pick([200, 1000, 3500]))
     cluster.heal()
-    if (round === 4) cluster.network.announced = ownFeatures
-    if (round === 5) cluster.fork("n1", shop.use((_, kv) => kv.txn(makeUpgradeRequest("q/", "a test"))))
   }
   cluster.run(6000)
   shop.call((queue) => queue.resume)

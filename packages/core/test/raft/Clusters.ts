@@ -1,5 +1,5 @@
 /** Memberships for tests of one node's roles. */
-import { ownFeatures } from "../../src/domain/Features.ts"
+import { ownFeatures, ownLevel } from "../../src/domain/Features.ts"
 import type { ClusterId, Incarnation, NodeId } from "../../src/domain/Identity.ts"
 import type { Membership, Standing } from "../../src/domain/Membership.ts"
 import { member, node as idOf } from "./rules/Voters.ts"
@@ -15,5 +15,6 @@ export const cluster = (voters: number, learners = 0, standing: Standing = "lear
   }),
   tombstones: [],
   outgoing: null,
-  features: ownFeatures
+  features: ownFeatures,
+  level: ownLevel
 })

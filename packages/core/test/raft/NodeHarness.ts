@@ -4,7 +4,7 @@
  */
 import { assert } from "@effect/vitest"
 import { defaultLimits, type Limits } from "../../src/DistKvSettings.ts"
-import { ownFeatures } from "../../src/domain/Features.ts"
+import { ownFeatures, ownLevel } from "../../src/domain/Features.ts"
 import type { Address, NodeId, Refusal } from "../../src/domain/Identity.ts"
 import type { Membership } from "../../src/domain/Membership.ts"
 import type { Introduction } from "../../src/domain/PeerDirectory.ts"
@@ -51,8 +51,10 @@ export interface HarnessOptions extends Partial<Pick<NodeParts, "clockDrift" | "
   readonly random?: ReadonlyArray<number>
   /** The node forwards writes without a session of its own, as it does until it has one. */
   readonly sessionless?: boolean
-  /** The level of its program. Default: 1. */
+  /** The level of its program. Default: this program's. */
   readonly level?: number
+  /** False for a transport without `level`, whose leader learns the levels from reports. */
+  readonly tellsLevels?: boolean
 }
 
 interface Sent<M extends PeerMessage = PeerMessage> {
@@ -75,6 +77,8 @@ export class NodeHarness {
   readonly starved = new Set<NodeId>()
   /** Features that peers announce; all features if a peer is not listed. */
   readonly features = new Map<NodeId, number | null>()
+  /** Levels that peers announce; this program's if a peer is not listed. */
+  readonly levels = new Map<NodeId, number>()
   /** Addresses that peers report. */
   readonly introduced = new Map<NodeId, Introduction>()
   /** The peer list that the transport received last. */
@@ -133,7 +137,7 @@ export class NodeHarness {
       limits: { ...defaultLimits, ...options.limits },
       countDowntime: false,
       wallClock: () => this.wallClock,
-      level: () => options.level ?? 1,
+      level: () => options.level ?? ownLevel,
       historyFloor: { ms: 0, bytes: 0 },
       admission: new Admission(defaultLimits),
       maxDirtyBytes: options.maxDirtyBytes ?? Number.POSITIVE_INFINITY,
@@ -154,6 +158,7 @@ export class NodeHarness {
         traffic: () => [],
         isStarved: (id) => this.starved.has(id),
         features: (id) => this.features.has(id) ? this.features.get(id)! : ownFeatures,
+        ...(options.tellsLevels !== false && { level: (id: NodeId) => this.levels.get(id) ?? ownLevel }),
         call: () => {
           throw new Error("nobody calls here")
         }

@@ -1,6 +1,13 @@
 /** Clusters with members of different versions: a new feature is used only once all members support it. */
 import { assert, describe, it } from "@effect/vitest"
-import { baseline, feature, flawOfFeatures, missingFeatures, ownFeatures } from "../../../src/domain/Features.ts"
+import {
+  baseline,
+  feature,
+  flawOfFeatures,
+  missingFeatures,
+  ownFeatures,
+  ownLevel
+} from "../../../src/domain/Features.ts"
 import { hasFeature, type Membership } from "../../../src/domain/Membership.ts"
 import { cluster } from "../Clusters.ts"
 import { configure } from "../Entries.ts"
@@ -9,7 +16,7 @@ import { accepted, append, peer } from "../PeerMessages.ts"
 import { member, node as id } from "../rules/Voters.ts"
 
 /** A cluster as the first release founds it. */
-const older = (voters: number): Membership => ({ ...cluster(voters), features: baseline })
+const older = (voters: number): Membership => ({ ...cluster(voters), features: baseline, level: 1 })
 
 /** Announced by a program between the first release and this one. */
 const between = baseline | feature.inquiries
@@ -80,8 +87,8 @@ describe("features", () => {
 
   it("keep this program out of a cluster of a higher level", () => {
     const harness = new NodeHarness({ membership: cluster(3), log: [1], term: 1 })
-    const entries = [configure(1, 2, { ...cluster(3), level: 2 })]
-    assert.throws(() => harness.deliver(append({ from: 2, term: 1, previous: [1, 1], entries })), /too old.*level 2/u)
+    const entries = [configure(1, 2, { ...cluster(3), level: ownLevel + 1 })]
+    assert.throws(() => harness.deliver(append({ from: 2, term: 1, previous: [1, 1], entries })), /too old.*level 6/u)
   })
 
   it("are asked of a node that wants to join", () => {

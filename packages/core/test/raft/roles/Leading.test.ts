@@ -1,4 +1,5 @@
 import { assert, describe, it } from "@effect/vitest"
+import { ownLevel } from "../../../src/domain/Features.ts"
 import { cluster } from "../Clusters.ts"
 import { put, putRecord } from "../Entries.ts"
 import { electionTimeout, NodeHarness } from "../NodeHarness.ts"
@@ -56,10 +57,10 @@ describe("a leader's commit", () => {
 })
 
 it("a leader forgets the level and the clock of a member that has left (I230)", () => {
-  const harness = new NodeHarness({ membership: cluster(3, 1), level: 3 }).lead([2])
+  const harness = new NodeHarness({ membership: cluster(3, 1), level: ownLevel + 1, tellsLevels: false }).lead([2])
   const report = { _tag: "LinkReport", term: term(2), links: [], version: "test", full: false } as const
   harness.deliver(accepted({ from: 2, term: 2, index: 1 }))
-  const timed = { ...report, level: 3, upgradeWallMs: 1 }
+  const timed = { ...report, level: ownLevel + 1, upgradeWallMs: 1 }
   harness.deliver(peer(2, timed), peer(4, timed))
   assert.hasAllKeys(harness.node.reportedLevels, [id(2), id(4)])
   assert.hasAllKeys(harness.node.reportedClocks, [id(2), id(4)])

@@ -99,7 +99,6 @@ export {
   TransferJson,
   TransferredJson
 } from "./contract/Wire.ts"
-export * from "./deprecated/index.ts"
 export { type ClientError, DistKvClient } from "./DistKvClient.ts"
 export type { LeaseClient } from "./LeaseCalls.ts"
 export * as RemoteDistKv from "./RemoteDistKv.ts"

@@ -25,7 +25,6 @@ export type {
   TransactionIndexes,
   UniqueIndex
 } from "./collections/indexes/IndexCalls.ts"
-export * from "./deprecated.ts"
 export {
   type AddMember,
   type AtRevision,

@@ -16,7 +16,6 @@ export {
 export type { MissingPart, RegisterTest } from "./contracts/ContractTest.ts"
 export { type StorageUnderTest, testStorage } from "./contracts/testStorage.ts"
 export { testTransport, type TransportUnderTest } from "./contracts/testTransport.ts"
-export * from "./deprecated.ts"
 export * from "./explore/Contract.ts"
 export { explore, type ServiceTest } from "./explore/explore.ts"
 export { distKvLaws } from "./laws/DistKvLaws.ts"

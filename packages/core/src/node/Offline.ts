@@ -34,11 +34,6 @@ import { isOfToken } from "../store/tables/Tokens.ts"
 import { drawChance } from "./Identify.ts"
 import { recoverState } from "./Recovery.ts"
 
-/**
- * @deprecated A new cluster begins at a revision from the wall clock, which `beginFrom` returns.
- */
-export const revisionGap = 2 ** 32
-
 export { drawClusterId, drawIncarnation, drawNodeId } from "./Identify.ts"
 
 /** The results of checking a log and a state. If nothing is damaged, `problems` is empty. */

@@ -134,6 +134,9 @@ importers:
         specifier: 4.6.7
         version: 4.6.7
     devDependencies:
+      '@distkv/harness':
+        specifier: workspace:*
+        version: link:../tests/harness
       '@effect/vitest':
         specifier: 4.2.1
         version: 4.2.1(effect@4.2.1)(vitest@5.1.1(@opentelemetry/api@1.9.1)(@types/node@24.10.1)(vite@8.3.8(@types/node@24.10.1)(jiti@2.7.0)(yaml@2.9.1)))
@@ -268,6 +271,9 @@ importers:
 
   packages/distkv:
     dependencies:
+      '@distkv/client':
+        specifier: workspace:*
+        version: link:../client
       '@distkv/core':
         specifier: workspace:*
         version: link:../core
@@ -305,6 +311,9 @@ importers:
 
   packages/effect:
     dependencies:
+      '@distkv/core':
+        specifier: workspace:*
+        version: link:../core
       '@distkv/jobs':
         specifier: workspace:*
         version: link:../jobs
@@ -312,9 +321,6 @@ importers:
       '@distkv/client':
         specifier: workspace:*
         version: link:../client
-      '@distkv/core':
-        specifier: workspace:*
-        version: link:../core
       '@distkv/harness':
         specifier: workspace:*
         version: link:../../tests/harness
@@ -526,6 +532,9 @@ importers:
       '@distkv/core':
         specifier: workspace:*
         version: link:../core
+      '@distkv/effect':
+        specifier: workspace:*
+        version: link:../effect
       '@distkv/files':
         specifier: workspace:*
         version: link:../files
@@ -551,9 +560,6 @@ importers:
         specifier: 8.23.4
         version: 8.23.4
     devDependencies:
-      '@distkv/effect':
-        specifier: workspace:*
-        version: link:../effect
       '@distkv/harness':
         specifier: workspace:*
         version: link:../../tests/harness

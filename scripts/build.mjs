@@ -6,7 +6,7 @@
  * links the packages.
  */
 import { execFileSync } from "node:child_process"
-import { cpSync, existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
+import { cpSync, existsSync, mkdirSync, readdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from "node:fs"
 import { dirname, join, relative, sep } from "node:path"
 import { readArguments } from "./arguments.mjs"
 import { copyDeclarations } from "./bundling/declarations.mjs"
@@ -15,7 +15,7 @@ import { checkNode } from "./bundling/nodeVersion.mjs"
 import { bundleAdapters, bundlePromises } from "./bundling/promises.mjs"
 import { luaFile, threadProgramModule } from "./bundling/redis.mjs"
 import { pageModule } from "./dashboard.mjs"
-import { includedInCore, manifestIn, packages, replaceImports, root, toTarget } from "./published.mjs"
+import { manifestIn, packages, root } from "./published.mjs"
 
 readArguments("npm run build", {})
 
@@ -31,55 +31,53 @@ const linkPackages = () => {
 }
 
 /**
- * Lets the modules below `directory` import our packages by relative paths.
- * @param {string} directory
- * @param {(folder: string) => string} locate Gives the directory of a package's modules.
+ * The relative path by which `file` imports an entry point of one of our packages.
+ * @param {string} specifier
+ * @param {string} file
  */
-const makeImportsRelative = (directory, locate) =>
-  replaceImports(directory, (specifier, file) => {
-    const found = packages.find(({ manifest: { name } }) => specifier === name || specifier.startsWith(`${name}/`))
-    const source = found?.manifest.exports?.[`.${specifier.slice(found.manifest.name.length)}`]
-    if (found === undefined || typeof source !== "string") {
-      throw new Error(`${specifier} is not an entry point of a package`)
-    }
-    const entry = join(locate(found.folder), toTarget(source, ".").default)
-    const path = relative(dirname(file), entry).split(sep).join("/")
-    return path.startsWith(".") ? path : `./${path}`
-  })
+const toRelative = (specifier, file) => {
+  const found = packages.find(({ manifest: { name } }) => specifier === name || specifier.startsWith(`${name}/`))
+  const source = found?.manifest.exports?.[`.${specifier.slice(found.manifest.name.length)}`]
+  if (found === undefined || typeof source !== "string") {
+    throw new Error(`${specifier} is not an entry point of a package`)
+  }
+  const entry = join(dist, found.folder, source.replace(/^\.\/src\/(.*)\.ts$/, "$1.js"))
+  const path = relative(dirname(file), entry).split(sep).join("/")
+  return path.startsWith(".") ? path : `./${path}`
+}
+
+/** Lets all modules and declarations import our packages by relative paths, since users have only `distkv`. */
+const makeImportsRelative = () => {
+  for (const name of readdirSync(dist, { recursive: true, encoding: "utf8" })) {
+    if (!/\.(js|d\.ts)$/.test(name)) continue
+    const file = join(dist, name)
+    const text = readFileSync(file, "utf8")
+    const replaced = text.replace(
+      /(\bfrom |\bimport |\bimport\()"(@distkv\/[^"]+)"/g,
+      (_, before, specifier) => `${before}"${toRelative(specifier, file)}"`
+    )
+    if (replaced !== text) writeFileSync(file, replaced)
+  }
+}
 
 /** The modules of the program and of the Promise API are left out, since bundles contain them. @param {string} path */
 const isPublished = (path) =>
   !/\.tsbuildinfo$|[\\/]server[\\/]dist[\\/](cli$|main\.)|[\\/]promises[\\/]dist$|[\\/]dist[\\/](promises|adapters)\./
     .test(path) && !/[\\/]dist[\\/](register\.|promises$)/.test(path)
 
-/**
- * The names of `distkv` with core's own `DistKvLayer`, which needs nothing of Node: for browsers and `@distkv/core`.
- */
-const portableEntry = 'export * from "@distkv/core";\nexport * from "@distkv/jobs";\n'
+/** Writes the entry for browsers: the names of `distkv` with core's own `DistKvLayer`, which needs nothing of Node. */
+const writePortableEntry = () => {
+  const entry = readFileSync(join(dist, "distkv", "index.js"), "utf8")
+  writeFileSync(join(dist, "portable.js"), entry.replace("@distkv/server/internal/layer", "@distkv/core"))
+}
 
 const assemble = () => {
   for (const { folder, path } of packages) {
     cpSync(join(path, "dist"), join(dist, folder), { recursive: true, filter: isPublished })
     if (existsSync(join(path, "bin"))) cpSync(join(path, "bin"), join(dist, folder, "bin"), { recursive: true })
   }
-  writeFileSync(join(dist, "portable.js"), portableEntry)
-  makeImportsRelative(dist, (folder) => join(dist, folder))
-}
-
-/** Completes the published `@distkv/core`. Its two entry points have the names of `distkv` and `distkv/testing`. */
-const includeInCore = () => {
-  const core = join(root, "packages", "core", "dist")
-  const included = join(core, "included")
-  for (const { folder, path } of includedInCore) {
-    cpSync(join(path, "dist"), join(included, folder), { recursive: true, filter: isPublished })
-  }
-  for (const file of ["index.js", "index.d.ts"]) {
-    writeFileSync(join(included, file), portableEntry)
-  }
-  for (const file of ["testing.js", "testing.d.ts"]) {
-    cpSync(join(root, "packages", "distkv", "dist", file), join(included, file))
-  }
-  makeImportsRelative(included, (folder) => folder === "core" ? core : join(included, folder))
+  writePortableEntry()
+  makeImportsRelative()
 }
 
 /** The other entry points also run in browsers. */
@@ -135,7 +133,6 @@ if (!existsSync(program)) throw new Error(`${program} was not built, so Redis' t
 writeFileSync(program, await threadProgramModule())
 writeFileSync(join(dirname(program), "LICENSES.txt"), collectLicences([], [luaFile]))
 assemble()
-includeInCore()
 guardNodeEntries()
 await bundlePromises(join(dist, "promises"))
 await bundleAdapters(join(dist, "promises", "adapters"))

@@ -1,28 +1,18 @@
 /**
- * Packs what is published into `packed`: `distkv`, which holds everything; `@distkv/promises`, which is all of that
- * without the API for Effect; and the packages that `distkv` is made of. With `--standalone`, it packs the folder with
- * Node inside instead.
+ * Packs what is published into `packed`: `distkv`, which holds everything, and `@distkv/promises`, which is all of that
+ * without the API for Effect. With `--standalone`, it packs the folder with Node inside instead.
  */
 import { execFileSync } from "node:child_process"
 import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join, resolve } from "node:path"
 import { endWithUsage, readArguments } from "./arguments.mjs"
-import {
-  describePromises,
-  manifestIn,
-  packages,
-  publishedManifest,
-  replaceImports,
-  root,
-  toPrivate
-} from "./published.mjs"
+import { describeDistKv, describePromises, root } from "./published.mjs"
 import { packStandalone } from "./standalone/archive.mjs"
 
-const usage = "npm run pack -- [--to DIRECTORY] [--no-parts | --standalone]"
-const { "no-parts": noParts = false, standalone = false, to = "packed" } = readArguments(usage, {
+const usage = "npm run pack -- [--to DIRECTORY] [--standalone]"
+const { standalone = false, to = "packed" } = readArguments(usage, {
   to: { type: "string" },
-  "no-parts": { type: "boolean" },
   standalone: { type: "boolean" }
 })
 if (standalone && (process.platform !== "linux" || !["x64", "arm64"].includes(process.arch))) {
@@ -31,18 +21,12 @@ if (standalone && (process.platform !== "linux" || !["x64", "arm64"].includes(pr
 const target = resolve(root, to)
 const onWindows = process.platform === "win32"
 
-/** The parts of a package that npm gets: no sources, and no links to dependencies. */
-const parts = /^(bin|dist|docs|LICENSE|(README|CHANGELOG|SECURITY)\.md)$/
-
-/** @param {string} name @param {string} path @param {import("./published.mjs").Manifest} manifest */
-const pack = (name, path, manifest) => {
-  const copy = join(copies, name)
-  mkdirSync(copy)
-  for (const part of readdirSync(path).filter((one) => parts.test(one))) {
-    cpSync(join(path, part), join(copy, part), { recursive: true })
+const packDistKv = () => {
+  const copy = join(copies, "distkv")
+  for (const part of ["dist", "docs", "CHANGELOG.md", "LICENSE", "README.md", "SECURITY.md"]) {
+    cpSync(join(root, part), join(copy, part), { recursive: true })
   }
-  replaceImports(join(copy, "dist"), toPrivate)
-  packCopy(copy, publishedManifest(manifest))
+  packCopy(copy, describeDistKv())
 }
 
 const packPromises = () => {
@@ -73,11 +57,8 @@ mkdirSync(target, { recursive: true })
 for (const name of readdirSync(target)) if (/^distkv-.*\.tgz$/.test(name)) rmSync(join(target, name))
 const copies = mkdtempSync(join(tmpdir(), "distkv-pack-"))
 try {
-  pack("distkv", root, manifestIn(root))
+  packDistKv()
   packPromises()
-  for (const { folder, manifest, path } of noParts ? [] : packages) {
-    if (manifest.private !== true) pack(folder, path, manifest)
-  }
 } finally {
   rmSync(copies, { recursive: true, force: true })
 }

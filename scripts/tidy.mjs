@@ -80,32 +80,11 @@ const checkManifest = ({ path, text }) => {
   if (basename(path) !== "package.json") return []
   const manifest = JSON.parse(text)
   const exact = /^(workspace:.*\*|(npm:[\w-]+@)?\d+\.\d+\.\d+[\w.-]*)$/
-  const loose = ["dependencies", "devDependencies", "optionalDependencies"].flatMap((kind) =>
+  return ["dependencies", "devDependencies", "optionalDependencies"].flatMap((kind) =>
     Object.entries(manifest[kind] ?? {})
       .filter(([, version]) => !exact.test(version))
       .map(([name, version]) => ({ path, message: `${kind}: ${name} ${version} is not an exact version` }))
   )
-  return manifest.private === true ? loose : [...loose, ...checkPublished(path, manifest)]
-}
-
-/**
- * Checks the fields and files of a published package. `npm pack` must give the same result as `npm run pack`.
- * @param {string} path
- * @param {Record<string, unknown>} manifest
- * @returns {ReadonlyArray<Problem>}
- */
-const checkPublished = (path, manifest) => {
-  const fields = ["description", "engines", "files", "keywords", "license", "sideEffects", "version"]
-  const scripts = /** @type {Record<string, string>} */ (manifest["scripts"] ?? {})
-  const packs = scripts["prepare"] !== undefined ||
-    (scripts["prepack"] !== undefined && scripts["postpack"] !== undefined)
-  return [
-    ...fields.filter((field) => manifest[field] === undefined).map((field) => `lacks "${field}"`),
-    ...["LICENSE", "README.md"].filter((file) => !existsSync(join(root, dirname(path), file))).map((file) =>
-      `has no ${file} beside it`
-    ),
-    ...(packs ? [] : ["is published and lacks the scripts prepack and postpack of the other packages"])
-  ].map((message) => ({ path, message }))
 }
 
 /** Links to files of the repository must resolve. @param {File} file @returns {ReadonlyArray<Problem>} */

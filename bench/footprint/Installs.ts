@@ -1,6 +1,6 @@
 /** Projects that have installed a package with npm, as users do. */
 import { atExit, checkOut, readOutput, repository } from "@distkv/harness"
-import { cpSync, mkdirSync, mkdtempSync, readdirSync, rmSync, writeFileSync } from "node:fs"
+import { cpSync, mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 
@@ -37,7 +37,9 @@ export interface Packed {
 
 /** Packs the checkout at `root` into the folder `to`. */
 export const pack = async (root: string, to: string): Promise<Packed> => {
-  await readOutput(["npm", "run", "pack", "--", "--no-parts", "--to", to], { cwd: root })
+  // Without this flag, the commits that have it would pack eight more packages.
+  const flags = readFileSync(join(root, "scripts", "pack.mjs"), "utf8").includes("--no-parts") ? ["--no-parts"] : []
+  await readOutput(["npm", "run", "pack", "--", ...flags, "--to", to], { cwd: root })
   const find = (name: RegExp): string | undefined =>
     readdirSync(to).filter((file) => name.test(file)).map((file) => join(to, file))[0]
   const distkv = find(/^distkv-\d.*\.tgz$/)

@@ -93,7 +93,6 @@ const serverOrder = [
   "composed",
   "cli",
   "main",
-  "client",
   "index",
   "internal"
 ]
@@ -202,7 +201,8 @@ export const arrows = {
     "@distkv/server",
     "@distkv/server/backup",
     "@distkv/server/internal/layer",
-    "@distkv/server/client"
+    "@distkv/client",
+    "@distkv/client/api"
   ]
 }
 
@@ -240,19 +240,13 @@ export const entryPoints = [
   "@distkv/redis/internal/testing",
   "@distkv/transport-ssh",
   "@distkv/transport-ssh/internal",
-  "@distkv/transport-ssh/settings",
   "@distkv/storage-lmdb",
   "@distkv/storage-lmdb/internal",
-  "@distkv/storage-lmdb/settings",
   "@distkv/client",
   "@distkv/client/api",
-  "@distkv/client/connections",
-  "@distkv/client/contract",
   "@distkv/client/internal",
-  "@distkv/client/store-copy",
   "@distkv/server",
   "@distkv/server/backup",
-  "@distkv/server/client",
   "@distkv/server/internal/layer",
   "@distkv/server/internal"
 ]

@@ -7,7 +7,6 @@ export interface Name {
   /** A member of a namespace has the form `Keys.show`. */
   readonly name: string
   readonly kind: "namespace" | "type" | "value" | "value and type"
-  readonly isDeprecated: boolean
   readonly hasComment: boolean
   /** The file that declares it. */
   readonly file: string
@@ -69,7 +68,6 @@ const listNames = (checker: ts.TypeChecker, module: ts.Symbol, outer?: Name): Re
     const found: Name = {
       name: outer === undefined ? symbol.name : `${outer.name}.${symbol.name}`,
       kind: classify(target, declarations.some(ts.isTypeOnlyImportOrExportDeclaration)),
-      isDeprecated: outer?.isDeprecated === true || declarations.some((node) => ts.getJSDocDeprecatedTag(node)),
       hasComment: target.declarations?.some(hasComment) ?? false,
       file: target.declarations?.[0]?.getSourceFile().fileName ?? ""
     }

@@ -5,7 +5,7 @@ import { basename, dirname, join } from "node:path"
 import { Application, Converter, IndexEvent, type ProjectReflection, ReflectionKind, TSConfigReader } from "typedoc"
 import { describeModule, showTypes } from "./Declarations.ts"
 import { stageDocuments } from "./Documents.ts"
-import { type Entry, readMainEntries } from "./Entries.ts"
+import { type Entry, readEntries } from "./Entries.ts"
 import { readNames } from "./Names.ts"
 
 const root = dirname(dirname(import.meta.dirname))
@@ -16,19 +16,16 @@ execFileSync(process.execPath, [join(root, "scripts", "build.mjs")], { stdio: "i
 rmSync(out, { recursive: true, force: true })
 cpSync(join(root, "dist"), copy, { recursive: true })
 
-/** The other `@distkv/*` packages have no public names beyond those of `distkv`. */
-const entries: ReadonlyArray<Entry> = [
-  // `distkv/register` exports nothing, and has no declarations.
-  ...readMainEntries(root).filter(({ specifier }) => specifier !== "distkv/register").map(({ source, specifier }) => ({
+/** `distkv/register` exports nothing, and has no declarations. */
+const entries: ReadonlyArray<Entry> = readEntries(root)
+  .filter(({ specifier }) => specifier !== "distkv/register").map(({ source, specifier }) => ({
     specifier,
     source: specifier === "distkv/promises"
       ? join(copy, "promises", "index.d.ts")
       : specifier === "distkv/adapters" || specifier === "distkv/promises/testing"
       ? join(copy, "promises", basename(specifier), "index.d.ts")
       : join(copy, "distkv", `${basename(source, ".ts")}.d.ts`)
-  })),
-  { specifier: "@distkv/files", source: join(copy, "files", "index.d.ts") }
-]
+  }))
 const names = readNames(entries)
 
 const rewrite = (file: string, change: (text: string) => string): void =>
@@ -38,20 +35,6 @@ for (const file of globSync("**/*.d.ts", { cwd: copy })) rewrite(join(copy, file
 for (const { source, specifier } of entries) rewrite(source, (text) => describeModule(text, specifier))
 for (const { file, kind, name } of [...names.values()].flat()) {
   if (kind === "namespace") rewrite(file, (text) => describeModule(text, name))
-}
-
-/** typedoc does not see a deprecation on a re-export, so the names come from the compiler. */
-const removeDeprecated = (project: ProjectReflection): void => {
-  for (const module of project.children ?? []) {
-    const exported = names.get(module.name)
-    if (exported === undefined) throw new Error(`${module.name} has no opening comment`)
-    const deprecated = new Set(exported.filter(({ isDeprecated }) => isDeprecated).map(({ name }) => name))
-    const reflections = (module.children ?? []).flatMap((child) => [
-      { name: child.name, reflection: child },
-      ...(child.children ?? []).map((member) => ({ name: `${child.name}.${member.name}`, reflection: member }))
-    ])
-    for (const { name, reflection } of reflections) if (deprecated.has(name)) project.removeReflection(reflection)
-  }
 }
 
 /** Removes the base classes that the compiler invents for services and errors, and members for Effect's own use. */
@@ -97,10 +80,7 @@ const app = await Application.bootstrap({
   excludeExternals: true,
   excludePrivate: true
 }, [new TSConfigReader()])
-app.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => {
-  removeDeprecated(project)
-  removeNoise(project)
-})
+app.converter.on(Converter.EVENT_RESOLVE_BEGIN, ({ project }) => removeNoise(project))
 
 app.renderer.on(IndexEvent.PREPARE_INDEX, ({ searchFields, searchFieldWeights, searchResults }) => {
   Object.assign(searchFieldWeights, { name: 3, headings: 10 })

@@ -120,7 +120,7 @@ export const makeContext = async (directory: string, packed: string | undefined)
   const context = join(directory, "context")
   cpSync(deployFolder, context, { recursive: true, filter: (path) => !/\/(check|packed|secrets)$/.test(path) })
   const target = join(context, "packed")
-  if (packed === undefined) await readOutput([process.execPath, packScript, "--no-parts", "--to", target])
+  if (packed === undefined) await readOutput([process.execPath, packScript, "--to", target])
   else cpSync(packed, target, { recursive: true })
   for (const folder of ["service", "run"]) {
     cpSync(target, join(context, folder, "packed"), { recursive: true })

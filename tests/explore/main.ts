@@ -53,7 +53,7 @@ atExit(() => rmSync(folder, { recursive: true, force: true }))
 const file = join(folder, "results.jsonl")
 const packed = resolve(options.packed ?? join(folder, "packed"))
 if (options.packed === undefined) {
-  await readOutput([process.execPath, join(repository, "scripts", "pack.mjs"), "--no-parts", "--to", packed])
+  await readOutput([process.execPath, join(repository, "scripts", "pack.mjs"), "--to", packed])
 }
 const project = new Project(join(folder, "project"))
 const examples = join(repository, "examples")

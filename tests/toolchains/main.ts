@@ -32,7 +32,7 @@ else atExit(() => rmSync(folder, { recursive: true, force: true }))
 
 const packed = resolve(options.packed ?? join(folder, "packed"))
 if (options.packed === undefined) {
-  await readOutput([process.execPath, join(repository, "scripts", "pack.mjs"), "--no-parts", "--to", packed])
+  await readOutput([process.execPath, join(repository, "scripts", "pack.mjs"), "--to", packed])
 }
 
 let failed = 0

@@ -1,2 +1,2 @@
 /** `distkv/backup`: the continuous backup to a bucket, as a Layer below `DistKvLayer`. */
-export * from "@distkv/server/backup"
+export { BucketBackup, type BucketCredentials, type BucketOptions } from "@distkv/server/backup"

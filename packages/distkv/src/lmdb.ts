@@ -1,2 +1,2 @@
 /** `distkv/lmdb`: log and state in one directory. */
-export * from "@distkv/storage-lmdb"
+export { LmdbStorage } from "@distkv/storage-lmdb"

@@ -1,2 +1,16 @@
 /** `distkv/server`: a node with its HTTP interface. */
-export * from "@distkv/server"
+export {
+  type DashboardOptions,
+  DistKvDashboard,
+  DistKvMetrics,
+  type HttpLimits,
+  HttpServer,
+  type Listen,
+  type MetricsOptions,
+  type NodeOptions,
+  type RedisOptions,
+  type ServerConfig,
+  ServerLayer,
+  type ServerOptions,
+  type TlsFiles
+} from "@distkv/server"

@@ -1,2 +1,9 @@
 /** `distkv/ssh`: the transport between nodes, and their keys. */
-export * from "@distkv/transport-ssh"
+export {
+  type SecretOptions,
+  type SshStats,
+  SshTransport,
+  type SshTransportOptions,
+  SshTunnels,
+  type Trust
+} from "@distkv/transport-ssh"

@@ -14,8 +14,8 @@ console.log(JSON.stringify(urls))`
   return JSON.parse(execFileSync(process.execPath, args, { cwd: directory, encoding: "utf8" }))
 }
 
-/** Matches a module of core, in the sources, in `distkv` and in `@distkv/core`. The group is its path there. */
-const inCore = /\/(?:core\/src|dist\/core|core\/dist)\/(.*)$/
+/** Matches a module of core, in the sources and in `distkv`. The group is its path there. */
+const inCore = /\/(?:core\/src|dist\/core)\/(.*)$/
 const partOfNode = /^(node|ports|raft|service|store)\//
 const nodePackage = /\/(lmdb|ssh2|storage-lmdb|transport-ssh|backup|simulator)\/|\/server\/(src\/|dist\/)?http\//
 

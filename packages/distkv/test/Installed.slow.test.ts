@@ -7,7 +7,6 @@ import * as path from "node:path"
 import { fileURLToPath } from "node:url"
 import { build } from "rolldown"
 import { afterAll, assert, beforeAll, describe, it } from "vitest"
-import { findStruckNames } from "../../../scripts/reference/Editor.ts"
 import { rows } from "../../../tests/toolchains/rows/index.ts"
 import { runRow } from "../../../tests/toolchains/runRow.ts"
 import { listLoadedNodeParts } from "./ClientModules.ts"
@@ -87,16 +86,33 @@ const typeChecks = (directory: string, module: string, moduleResolution: string)
   run(directory, process.execPath, [path.join(root, "node_modules/typescript/bin/tsc"), "-p", "."])
 }
 
+/** The names of `names.txt` by entry point. Importing `register`, which has none, starts a node. */
+const publicNames = fs.readFileSync(path.join(root, "scripts/reference/names.txt"), "utf8").split("\n\n").map((
+  list
+) => ({
+  entry: list.split("\n", 1)[0]!,
+  names: [...list.matchAll(/^ {2}(\w+): (type)?/gm)].map(([, name = "", type = ""]) => ({ name, type }))
+})).filter(({ names }) => names.length > 0)
+
+/** Checks that each entry point has exactly its public values, and writes a file that imports all names. */
+const assertExportsPublicNames = (directory: string): void => {
+  const entries = publicNames.map(({ entry }) => entry)
+  assert.includeMembers(entries, ["distkv", "distkv/promises"])
+  const program = `for (const entry of ${JSON.stringify(entries)}) console.log(Object.keys(await import(entry)).join())`
+  assert.deepStrictEqual(
+    run(directory, process.execPath, ["--input-type=module", "--eval", program]).trim().split("\n"),
+    publicNames.map(({ names }) => names.filter(({ type }) => type === "").map(({ name }) => name).join())
+  )
+  const imports = publicNames.map(({ entry, names }, i) =>
+    `export { ${names.map(({ name, type }) => `${type} ${name} as ${name}_${i}`).join(", ")} } from "${entry}"\n`
+  )
+  fs.writeFileSync(path.join(directory, "entries.ts"), imports.join(""))
+}
+
 /** Checks the types of all entry points, and answers with what two runs of the guide's example print. */
 const visits = async (directory: string): Promise<string> => {
   fs.writeFileSync(path.join(directory, "main.ts"), guideExample())
-  const entries = fs.globSync("**/*.ts", { cwd: path.join(root, "packages/distkv/src") })
-    .map((file) => file.slice(0, -".ts".length).replaceAll(path.sep, "/"))
-    // Importing `register` starts a node.
-    .filter((entry) => entry !== "register")
-  const imports = entries.map((entry, i) => `export * as e${i} from "distkv${entry === "index" ? "" : `/${entry}`}"\n`)
-  fs.writeFileSync(path.join(directory, "entries.ts"), imports.join(""))
-  run(directory, process.execPath, ["entries.ts"])
+  assertExportsPublicNames(directory)
   typeChecks(directory, "nodenext", "nodenext")
   run(directory, "npm", ["ls"]) // fails where a dependency is missing or does not fit
   const variables = await drawVariables()
@@ -159,39 +175,6 @@ const tryImports = (directory: string, specifiers: ReadonlyArray<string>): Reado
   return run(directory, process.execPath, ["--input-type=module", "--eval", program]).trim().split("\n")
 }
 
-/** The entry points of the `@distkv/*` packages in the repository. */
-const partEntries = fs.readdirSync(path.join(root, "packages")).flatMap((part) => {
-  const manifest = JSON.parse(fs.readFileSync(path.join(root, "packages", part, "package.json"), "utf8"))
-  return manifest.private === true ? [] : Object.keys(manifest.exports).map((entry) => manifest.name + entry.slice(1))
-}).filter((entry) => !entry.endsWith("*"))
-
-/** A program that imports each public name from each entry point that has it. Importing `register` starts a node. */
-const writeImportsOfAllNames = (): string => {
-  const lists = fs.readFileSync(path.join(root, "scripts/reference/names.txt"), "utf8").split("\n\n")
-  const imports = lists.flatMap((list) => {
-    const names = [...list.matchAll(/^ {2}(\w+): (type)?/gm)].map(([, name, type]) => ({ name, type }))
-    return list.split("\n", 1)[0]!.split(", ").filter(() => names.length > 0).map((entry) => ({ entry, names }))
-  })
-  assert.includeMembers(imports.map(({ entry }) => entry), ["distkv", "@distkv/core", "@distkv/core/testing"])
-  return imports.map(({ entry, names }, i) =>
-    `export { ${names.map(({ name, type = "" }) => `${type} ${name} as ${name}_${i}`).join(", ")} } from "${entry}"\n`
-  ).join("")
-}
-
-const assertMarksInternalNames = (directory: string): void => {
-  const file = path.join(directory, "marked.ts")
-  fs.writeFileSync(
-    file,
-    `import { type Access, DistKv, type Entry, Requests, swapped } from "distkv"
-import { DistKvClient, entryText } from "distkv/client"
-import { simulate, StateMachine } from "distkv/testing"
-export type Types = [Access, Entry]
-export const values = [DistKv, Requests, swapped, DistKvClient, entryText, simulate, StateMachine]
-`
-  )
-  assert.sameMembers([...findStruckNames(file)], ["Access", "Requests", "swapped", "entryText", "StateMachine"])
-}
-
 beforeAll(() => {
   execFileSync(process.execPath, [path.join(root, "scripts/pack.mjs"), "--to", packed], { stdio: "pipe" })
 })
@@ -204,6 +187,10 @@ describe("the quick rows of npm run toolchains", () => {
       await expect(runRow(name, packed, path.join(folder, "toolchains"))).resolves.toBeUndefined()
     }
   )
+})
+
+it("only distkv and @distkv/promises are packed", () => {
+  assert.sameMembers(fs.readdirSync(packed).map((name) => name.replace(/-\d.*/, "")), ["distkv", "distkv-promises"])
 })
 
 describe("an installed distkv", () => {
@@ -223,8 +210,8 @@ describe("an installed distkv", () => {
     assert.match(all.modules, /core.dist|dist.core/)
     assert.notMatch(all.modules, /[\\/]simulator[\\/]/, "the simulator is loaded only where it is asked for")
     assert.deepStrictEqual(listLoadedNodeParts(directory, "distkv/client"), [])
-    assertMarksInternalNames(directory)
-    assert.notInclude(tryImports(directory, ["distkv/internal", "distkv/dist/core/internal.js"]), "loaded")
+    const closed = ["distkv/index", "distkv/internal", "distkv/dist/core/internal.js"]
+    assert.deepStrictEqual(tryImports(directory, closed), closed.map(() => "ERR_PACKAGE_PATH_NOT_EXPORTED"))
   })
 
   it("runs it with the oldest effect that it takes", async () => {
@@ -235,37 +222,5 @@ describe("an installed distkv", () => {
     addPlatform(directory)
     assert.strictEqual(await visits(directory), "visit 1, visit 2")
     assertWorksWithRequire((args) => run(directory, process.execPath, args))
-  })
-
-  it("works beside the packages that it is made of, which know its service and errors as theirs", () => {
-    const directory = install("beside", [...tarballs(/./), "effect", "@effect/platform-node", "@types/node@24"])
-    fs.writeFileSync(
-      path.join(directory, "main.ts"),
-      `import * as core from "@distkv/core"
-import { LmdbStorage } from "@distkv/storage-lmdb"
-import { DistKv, DistKvLayer, isStorageFailed } from "distkv"
-import { SshTransport } from "distkv/ssh"
-import { Effect, Layer } from "effect"
-
-const store = DistKvLayer({ start: "bootstrap" }).pipe(
-  Layer.provide([SshTransport.layer({ dataDir: "store" }), LmdbStorage.layer({ directory: "store" })])
-)
-const program = Effect.gen(function*() {
-  yield* (yield* core.DistKv).set("greeting", "hello")
-  return new TextDecoder().decode((yield* (yield* DistKv).get("greeting")).value)
-})
-console.log(await Effect.runPromise(Effect.provide(program, store)))
-console.log(isStorageFailed(new core.StorageFailed({ message: "the disk is gone" })))
-`
-    )
-    assert.match(run(directory, process.execPath, ["main.ts"]), /hello\n(.*\n)*true\n$/)
-    assert.deepStrictEqual(listLoadedNodeParts(directory, "@distkv/client"), [])
-
-    const closed = partEntries.filter((entry) => entry.includes("/internal"))
-    assert.include(closed, "@distkv/core/internal")
-    assert.deepStrictEqual(tryImports(directory, closed), closed.map(() => "ERR_PACKAGE_PATH_NOT_EXPORTED"))
-    fs.writeFileSync(path.join(directory, "entries.ts"), writeImportsOfAllNames())
-    run(directory, process.execPath, ["entries.ts"])
-    typeChecks(directory, "nodenext", "nodenext")
   })
 })

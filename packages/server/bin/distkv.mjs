@@ -89,10 +89,10 @@ const isFresh = (bundle) => {
     )
 }
 
-/** The bundle is beside this file in the package `distkv`, and in `dist` in `@distkv/server`. */
+/** The bundle is one folder above this file in an installed package, and in `dist` in a clone. */
 const entry = () => {
+  if (!isCheckout) return join(packageDir, "distkv.bundle.mjs")
   const bundle = join(packageDir, "dist", "distkv.bundle.mjs")
-  if (!isCheckout) return existsSync(bundle) ? bundle : join(packageDir, "distkv.bundle.mjs")
   return process.env["DISTKV_SOURCES"] === undefined && isFresh(bundle) ? bundle : sources
 }
 

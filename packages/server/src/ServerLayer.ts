@@ -10,8 +10,6 @@ import { planNode, planServer } from "./plan/ServerPlan.ts"
 import { configuredServer } from "./starting/ConfiguredServer.ts"
 import { nodeLayer, serverLayer } from "./starting/ServerPlacement.ts"
 
-export { settingsOf } from "./plan/ServerPlan.ts"
-
 const takeFromCode = (given: ServerOptions): Effect.Effect<ServerOptions> =>
   Effect.tap(takeOptions(given), (options) => warnOfUnreadVariables("this ServerLayer", options))
 

@@ -1,4 +1,4 @@
-/** The server as a library: a node with its HTTP interface as one Layer. Clients import `@distkv/server/client`. */
+/** The server as a library: a node with its HTTP interface as one Layer. */
 export { HttpServer } from "./HttpServer.ts"
 export { DistKvDashboard } from "./mounted/DistKvDashboard.ts"
 export { DistKvMetrics, type MetricsOptions } from "./mounted/DistKvMetrics.ts"

@@ -5,6 +5,7 @@ import { Duration, Effect } from "effect"
 import * as fs from "node:fs"
 import * as os from "node:os"
 import * as path from "node:path"
+import { settingsOf } from "../src/plan/ServerPlan.ts"
 
 const config = {
   dataDir: "unused",
@@ -24,16 +25,16 @@ const config = {
 describe("settings of a server's node", () => {
   it("are those of its configuration, with those given beside them on top", () => {
     const settings = { limits: { logEntries: 50 }, electionTimeout: "2 seconds" } as const
-    const plain = ServerLayer.settingsOf(config, "http://127.0.0.1:1")
+    const plain = settingsOf(config, "http://127.0.0.1:1")
     assert.strictEqual(plain.electionTimeout, config.electionTimeout)
     assert.strictEqual(plain.start, "bootstrap")
-    const more = ServerLayer.settingsOf({ ...config, settings }, "http://127.0.0.1:1")
+    const more = settingsOf({ ...config, settings }, "http://127.0.0.1:1")
     assert.deepStrictEqual(more, { ...plain, ...settings })
   })
 
   it.effect("are checked with the others", () =>
     Effect.gen(function*() {
-      const wrong = ServerLayer.settingsOf({ ...config, settings: { limits: { logEntries: 0 } } }, "")
+      const wrong = settingsOf({ ...config, settings: { limits: { logEntries: 0 } } }, "")
       assert.strictEqual((yield* Effect.flip(checkSettings(wrong)))._tag, "InvalidRequest")
     }))
 })

@@ -41,8 +41,6 @@ import { SegmentLog } from "./log/segments/SegmentLog.ts"
 import { type Defragmented, defragmentState } from "./space/Defragment.ts"
 import { Volume } from "./space/Volume.ts"
 
-export { lockDirectory } from "./directory/DirectoryLock.ts"
-export { replace } from "./directory/Replacement.ts"
 export type { LmdbSettings } from "./LmdbSettings.ts"
 export type { Defragmented } from "./space/Defragment.ts"
 

@@ -5,7 +5,7 @@ import { Effect } from "effect"
 import { cp, readdir, rename } from "node:fs/promises"
 import { join } from "node:path"
 import { finish } from "../src/directory/Replacement.ts"
-import { LmdbStorage } from "../src/index.ts"
+import { replaceDirectory } from "../src/index.ts"
 import { hardState, noOps, openDirectory, otherIdentity, someIdentity, temporaryDirectory } from "./directories.ts"
 import { expectRefusal, refusal, usedDirectory } from "./refusals.ts"
 
@@ -30,7 +30,7 @@ describe("a replacement of a directory's data", () => {
     Effect.gen(function*() {
       const directory = yield* usedDirectory()
       yield* Effect.scoped(Effect.gen(function*() {
-        const made = yield* LmdbStorage.replace(directory)
+        const made = yield* replaceDirectory(directory)
         assert.instanceOf(yield* refusal({ directory }), AlreadyOpened)
         yield* Effect.scoped(openDirectory({ directory, lock: made.lock }))
         yield* fill(made.directory)
@@ -46,7 +46,7 @@ describe("a replacement of a directory's data", () => {
     Effect.gen(function*() {
       const directory = yield* usedDirectory()
       const before = yield* Effect.promise(() => readdir(directory))
-      yield* Effect.scoped(Effect.flatMap(LmdbStorage.replace(directory), (made) => fill(made.directory)))
+      yield* Effect.scoped(Effect.flatMap(replaceDirectory(directory), (made) => fill(made.directory)))
       assert.deepStrictEqual(yield* Effect.promise(() => readdir(directory)), before)
       assert.deepStrictEqual(yield* ownerOf(directory), "n1 up to 20")
     }))
@@ -65,7 +65,7 @@ describe("a replacement of a directory's data", () => {
       yield* fill(join(directory, "replacement.unfinished"))
       for (let start = 0; start < 2; start++) yield* expectRefusal({ directory }, /has not finished: restore again/)
       yield* Effect.scoped(Effect.gen(function*() {
-        const made = yield* LmdbStorage.replace(directory)
+        const made = yield* replaceDirectory(directory)
         yield* fill(made.directory)
         yield* made.putInPlace
       }))

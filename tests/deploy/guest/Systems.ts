@@ -41,7 +41,7 @@ export const makeImageSystem = (): Promise<string> => bootstrap("bookworm", ["py
 export const installRelease = (version: string): Promise<string> =>
   fillOnce("release", [version], async (folder) => {
     const { remove, root } = checkOut(version)
-    await readOutput(["npm", "run", "pack", "--", "--no-parts"], { cwd: root })
+    await readOutput(["npm", "run", "pack"], { cwd: root })
     await installProgram(join(folder, "local"), join(root, "packed", `distkv-${version}.tgz`))
     await copyTree(join(root, "deploy", "systemd"), join(folder, "systemd"))
     remove()

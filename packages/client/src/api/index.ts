@@ -1,5 +1,5 @@
 /**
- * `@distkv/client/api`: the definition of the HTTP interface. The server's routes, `OPTIONS`, the OpenAPI document and
+ * The definition of the HTTP interface. The server's routes, `OPTIONS`, the OpenAPI document and
  * typed clients follow from it.
  */
 import { HttpApi, OpenApi } from "effect/http-api"

@@ -7,25 +7,18 @@ import { Effect, Layer } from "effect"
 import { StorageFailed } from "../DistKvError.ts"
 import type { Entry, Key } from "../domain/Entry.ts"
 import { compareKeys, withoutValue } from "../domain/Entry.ts"
-import { type EventPage, type HistoryPlace, placeAfter } from "../domain/HistoryEvent.ts"
+import { type EventPage, type HistoryPlace } from "../domain/HistoryEvent.ts"
 import type { ClusterId } from "../domain/Identity.ts"
 import { keepsPast } from "../domain/LogRules.ts"
 import { partition } from "../domain/order/Partition.ts"
 import type { LogId, Revision } from "../domain/Position.ts"
 import { SessionRowMap } from "../domain/SessionRow.ts"
+import { noEvents, pageOf } from "./EventPages.ts"
 import { HistoryFloor } from "./HistoryFloor.ts"
 import { MemoryPast, metadataOf, pastStore } from "./MemoryPast.ts"
 import { MemoryReceiver, type ReadSnapshot, snapshotOf } from "./MemorySnapshot.ts"
 import { scanSorted } from "./SortedKeys.ts"
-import type {
-  Checkpoint,
-  HistoryEvent,
-  HistoryEvents,
-  Scan,
-  SnapshotContent,
-  StateMeta,
-  StoredSnapshot
-} from "./StateStore.ts"
+import type { Checkpoint, HistoryEvent, Scan, SnapshotContent, StateMeta, StoredSnapshot } from "./StateStore.ts"
 import { headerOfState, metaOfSnapshot, StateStore, withoutHistory } from "./StateStore.ts"
 
 /** Rows, history and position of one store. A checkpoint is one synchronous step, between two reads. */
@@ -130,25 +123,6 @@ export class MemoryState {
       for (const event of history) if (event.revision > cut) yield event
     }
   }
-}
-
-const noEvents: EventPage = { events: [], next: null }
-
-/** The wanted ones among `most` events from the one at `first` on. */
-export const pageOf = (
-  events: HistoryEvents,
-  first: number,
-  most: number,
-  wanted: (key: Key) => boolean
-): EventPage => {
-  const end = Math.min(events.length, first + most)
-  if (first >= end) return noEvents
-  const found: Array<HistoryEvent> = []
-  for (let i = first; i < end; i++) {
-    const event = events.at(i)!
-    if (wanted(event.key)) found.push(event)
-  }
-  return { events: found, next: placeAfter(events.at(end - 1)!, events.at(end)?.revision) }
 }
 
 const everything: Scan = { from: null, to: null, prefix: null, reverse: false, keysOnly: false }

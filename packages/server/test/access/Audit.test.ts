@@ -1,8 +1,8 @@
 /** The log names the caller of each call that destroys data, reveals all of it, or changes the cluster. */
+import { DistKvClient, RemoteDistKv } from "@distkv/client"
 import { DistKv, DistKvLayer, Op, OutcomeUnknown } from "@distkv/core"
 import { assert, it, vi } from "@effect/vitest"
 import { Context, Effect, Layer, Logger, Redacted, type Scope, Stream } from "effect"
-import { DistKvClient, RemoteDistKv } from "../../src/client.ts"
 import { HttpServer } from "../../src/HttpServer.ts"
 import { connect } from "../etcd/Etcd.ts"
 import { ask, compare, del, txn } from "../etcd/kv/Requests.ts"

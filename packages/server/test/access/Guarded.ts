@@ -1,7 +1,7 @@
 /** A node in memory whose server has an operator's token, and requests with credentials. */
+import { DistKvClient } from "@distkv/client"
 import { type AccessRole, DistKv, DistKvLayer } from "@distkv/core"
 import { Effect, Layer, Logger, Redacted, type Scope } from "effect"
-import { DistKvClient } from "../../src/client.ts"
 import type { HttpListenerOptions } from "../../src/http/listener/HttpListener.ts"
 import { HttpServer, type HttpServerOptions } from "../../src/HttpServer.ts"
 

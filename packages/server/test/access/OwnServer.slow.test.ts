@@ -1,10 +1,10 @@
 /** An `HttpServer` that a user builds over some `DistKv`, and the tokens of the node behind it. */
+import { DistKvClient, RemoteDistKv } from "@distkv/client"
 import { type AccessRole, awaitReady, DistKv, DistKvLayer } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Exit, Fiber, Latch, Layer, Redacted, Scope, Stream } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
-import { DistKvClient, RemoteDistKv } from "../../src/client.ts"
 import { HttpServer, ServerLayer } from "../../src/index.ts"
 import { logInto } from "../network/ReachableNode.ts"
 import { startNode, temporaryDirectory } from "../process/TestNode.ts"

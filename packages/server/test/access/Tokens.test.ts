@@ -1,9 +1,9 @@
 /** Tokens from their creation to their end, and what they own. */
+import { RemoteDistKv } from "@distkv/client"
 import { DistKv, Op } from "@distkv/core"
 import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect, Fiber, Redacted, Stream } from "effect"
 import { RateLimit } from "../../src/access/RateLimit.ts"
-import { RemoteDistKv } from "../../src/client.ts"
 import { assertProblem } from "../http/Harness.ts"
 import { exchange, head, open, type RawConnection } from "../http/RawClient.ts"
 import { onGuarded, operator } from "./Guarded.ts"

@@ -1,3 +1,4 @@
+import { Unreachable } from "@distkv/client"
 import {
   AlreadyOpened,
   CompareFailed,
@@ -19,7 +20,6 @@ import { assert, describe, it } from "@effect/vitest"
 import { Exit } from "effect"
 import { CliError } from "effect/cli"
 import { failed, misused, statusForError, statusForExit } from "../../src/cli/ExitStatus.ts"
-import { Unreachable } from "../../src/client.ts"
 
 const message = "why"
 

@@ -25,7 +25,7 @@ const each = <A, E>(all: ReadonlyArray<A>, check: (one: A) => Effect.Effect<void
 
 describe("the command line", () => {
   it("the program's version is its package's", () => {
-    const file = fileURLToPath(new URL("../../package.json", import.meta.url))
+    const file = fileURLToPath(new URL("../../../../package.json", import.meta.url))
     assert.strictEqual(version, JSON.parse(fs.readFileSync(file, "utf8")).version)
   })
 

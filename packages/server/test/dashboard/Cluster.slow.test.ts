@@ -1,6 +1,6 @@
+import { DistKvClient } from "@distkv/client"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Schedule } from "effect"
-import { DistKvClient } from "../../src/client.ts"
 import { startCluster } from "../process/TestCluster.ts"
 import { temporaryDirectory, testLimitMs } from "../process/TestNode.ts"
 import { chromiumFile } from "./Chromium.ts"

@@ -1,6 +1,6 @@
+import { DistKvClient } from "@distkv/client"
 import { Effect } from "effect"
 import { assert, describe, it } from "vitest"
-import { DistKvClient } from "../../src/client.ts"
 import type { LeaseOwners } from "../../src/http/routes/Dashboard.ts"
 import { chromiumFile } from "./Chromium.ts"
 import {

@@ -1,3 +1,4 @@
+import { DistKvClient, Unreachable } from "@distkv/client"
 import {
   CompareFailed,
   InvalidRequest,
@@ -10,7 +11,6 @@ import {
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import * as net from "node:net"
-import { DistKvClient, Unreachable } from "../../src/client.ts"
 import type { FakeStore } from "./FakeDistKv.ts"
 import { serving, type Setup } from "./Harness.ts"
 

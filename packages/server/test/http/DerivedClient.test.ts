@@ -1,8 +1,8 @@
+import { DistKvApi } from "@distkv/client/api"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { FetchHttpClient } from "effect/http"
 import { HttpApiClient } from "effect/http-api"
-import { DistKvApi } from "../../src/client.ts"
 import { serving } from "./Harness.ts"
 
 describe("a client derived from the definition", () => {

@@ -1,8 +1,8 @@
 /** Starts a server with a fake store for one test. */
+import { DistKvClient } from "@distkv/client"
 import { type DistKv, DistKvLayer } from "@distkv/core"
 import { assert } from "@effect/vitest"
 import { Effect, Layer, References, Schedule, Schema, type Scope } from "effect"
-import { DistKvClient } from "../../src/client.ts"
 import type { HttpListenerOptions } from "../../src/http/listener/HttpListener.ts"
 import { HttpServer, type HttpServerOptions } from "../../src/HttpServer.ts"
 import { fakeLayer, FakeStore } from "./FakeDistKv.ts"

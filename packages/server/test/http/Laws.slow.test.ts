@@ -1,7 +1,7 @@
 /** Tests the laws of `DistKv` on a node with SSH and disk, and on clients of it over frames and over HTTP. */
+import { RemoteDistKv } from "@distkv/client"
 import { DistKv } from "@distkv/core"
 import { HttpServer, ServerLayer } from "@distkv/server"
-import { RemoteDistKv } from "@distkv/server/client"
 import { distKvLaws } from "@distkv/simulator"
 import { assert, layer } from "@effect/vitest"
 import { Context, Effect, Layer } from "effect"

@@ -1,7 +1,7 @@
+import { DistKvClient } from "@distkv/client"
 import { OutcomeUnknown } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { DistKvClient } from "../../src/client.ts"
 import { fakeService, FakeStore } from "./FakeDistKv.ts"
 import { type Ask, assertProblem, jsonOf, onNode, serving } from "./Harness.ts"
 

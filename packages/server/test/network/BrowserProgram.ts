@@ -3,7 +3,7 @@ import { RemoteDistKv } from "@distkv/client"
 import { DistKv, Op } from "@distkv/core/internal/contract"
 import { Effect, Stream } from "effect"
 
-export * as client from "../../src/client.ts"
+export * as client from "@distkv/client"
 
 const text = (bytes: Uint8Array): string => new TextDecoder().decode(bytes)
 

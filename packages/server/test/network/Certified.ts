@@ -1,9 +1,9 @@
 /** A node in memory that accepts client certificates. It has the token `first`, so loopback gives no rights. */
+import { DistKvClient } from "@distkv/client"
 import { type AccessRole, DistKv, DistKvLayer } from "@distkv/core"
 import { Context, Effect, Layer, Logger, Redacted, type Scope } from "effect"
 import * as fs from "node:fs"
 import * as path from "node:path"
-import { DistKvClient } from "../../src/client.ts"
 import { HttpServer, type HttpServerOptions } from "../../src/HttpServer.ts"
 import { operator } from "../access/Guarded.ts"
 import { temporaryDirectory } from "../process/TestNode.ts"

@@ -1,6 +1,6 @@
 /** Tests leases and times to live with real processes: on the command line, and over the loss of nodes. */
+import { RemoteDistKv } from "@distkv/client"
 import { DistKv } from "@distkv/core"
-import { RemoteDistKv } from "@distkv/server/client"
 import { assert, it } from "@effect/vitest"
 import { Duration, Effect, Fiber } from "effect"
 import * as path from "node:path"

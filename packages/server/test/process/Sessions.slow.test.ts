@@ -1,8 +1,8 @@
 /** Kills leaders while clients repeat each write until they know its outcome. */
+import type { ClientError, DistKvClient } from "@distkv/client"
 import type { IdempotencyKey } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Deferred, Duration, Effect, Fiber, Ref } from "effect"
-import type { ClientError, DistKvClient } from "../../src/client.ts"
 import { clientOf, startCluster } from "./TestCluster.ts"
 import { temporaryDirectory, within } from "./TestNode.ts"
 

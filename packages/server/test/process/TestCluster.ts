@@ -1,8 +1,8 @@
 /** A cluster of real processes that trust each other. */
+import { DistKvClient } from "@distkv/client"
 import { Keys } from "@distkv/transport-ssh"
 import { Duration, Effect, type Scope } from "effect"
 import * as path from "node:path"
-import { DistKvClient } from "../../src/client.ts"
 import { eventually, type NodeProcess, startNode, TestFailed } from "./TestNode.ts"
 
 export interface TestCluster {

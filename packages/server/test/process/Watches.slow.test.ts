@@ -1,8 +1,8 @@
 /** Kills nodes while clients watch them. */
+import { RemoteDistKv } from "@distkv/client"
 import { DistKv, type WatchMessage } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Duration, Effect, Layer, Stream } from "effect"
-import { RemoteDistKv } from "../../src/client.ts"
 import { startCluster } from "./TestCluster.ts"
 import { eventually, temporaryDirectory } from "./TestNode.ts"
 

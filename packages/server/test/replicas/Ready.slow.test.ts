@@ -1,9 +1,9 @@
 /** Waiting for a node that has no leader yet, in its process and from a client. */
+import { awaitReady, DistKvClient, RemoteDistKv } from "@distkv/client"
 import { DistKv, Shutdown, type Status } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Layer, Option, Redacted, Schema } from "effect"
 import { TestClock } from "effect/testing"
-import { awaitReady, DistKvClient, RemoteDistKv } from "../../src/client.ts"
 import { logInto } from "../network/ReachableNode.ts"
 import { makeGroup } from "./Replicas.ts"
 

@@ -2,7 +2,7 @@
 import { Discovery, DistKv, type ServiceError } from "@distkv/core"
 import { isFull } from "@distkv/harness"
 import { ServerLayer, type ServerOptions } from "@distkv/server"
-import { LmdbStorage } from "@distkv/storage-lmdb"
+import { lockDirectory } from "@distkv/storage-lmdb"
 import { assert, describe, it } from "@effect/vitest"
 import { Config, Context, Effect, Exit, Fiber, Layer, Scope, Stream } from "effect"
 import * as fs from "node:fs"
@@ -18,7 +18,7 @@ const start = (options: ServerOptions, logged: Array<string> = []) =>
 
 const expectWorker = Effect.forkChild(nextWorker, { startImmediately: true })
 
-const assertUnlocked = (dataDir: string) => Effect.scoped(LmdbStorage.lockDirectory(dataDir))
+const assertUnlocked = (dataDir: string) => Effect.scoped(lockDirectory(dataDir))
 
 describe("a node's thread", () => {
   it.live.runIf(isFull)("leaves nothing if its start is interrupted", () =>

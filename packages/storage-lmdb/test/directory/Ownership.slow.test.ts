@@ -4,7 +4,7 @@ import { Effect } from "effect"
 import * as fs from "node:fs"
 import { join } from "node:path"
 import { keepOwner } from "../../src/directory/Ownership.ts"
-import { LmdbStorage } from "../../src/index.ts"
+import { LmdbStorage, replaceDirectory } from "../../src/index.ts"
 import { openDirectory, otherIdentity, temporaryDirectory } from "../directories.ts"
 import { usedDirectory } from "../refusals.ts"
 
@@ -30,7 +30,7 @@ describe.skipIf(process.getuid?.() !== 0)("when root works on another user's dir
     Effect.gen(function*() {
       const directory = yield* makeUsersDirectory
       yield* Effect.scoped(Effect.gen(function*() {
-        const made = yield* LmdbStorage.replace(directory)
+        const made = yield* replaceDirectory(directory)
         const stores = openDirectory({ directory: made.directory, log: "segments", segmentBytes: 65_536 })
         yield* Effect.scoped(Effect.flatMap(stores, ({ log }) => log.saveIdentity(otherIdentity)))
         yield* made.putInPlace

@@ -1,5 +1,5 @@
 /** The file with the addresses of this process's node. It exists only while the node runs. */
-import { LmdbStorage } from "@distkv/storage-lmdb"
+import { lockDirectory } from "@distkv/storage-lmdb"
 import { Effect, type Scope } from "effect"
 import { existsSync } from "node:fs"
 import { publishAddresses, type Ready, removeAddresses } from "../../assembly/ReadyAddresses.ts"
@@ -23,7 +23,7 @@ export const clearReadyFile = Effect.fnUntraced(function*(
 ): Effect.fn.Return<void, CommandFailed, Scope.Scope> {
   if (!existsSync(file) || (yield* findStream(file)) !== undefined) return
   if (existsSync(dataDir)) {
-    yield* Effect.mapError(LmdbStorage.lockDirectory(dataDir), (error) => failed(error.message))
+    yield* Effect.mapError(lockDirectory(dataDir), (error) => failed(error.message))
   }
   yield* Effect.mapError(removeAddresses(file), ({ message }) => failed(message))
 }, Effect.scoped)

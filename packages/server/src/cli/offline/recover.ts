@@ -1,7 +1,7 @@
 /** Makes a new cluster of one node from its own data, after its old cluster has permanently lost its quorum. */
 import type { Member } from "@distkv/core"
 import { formatHostPort, Offline, splitHostPort } from "@distkv/core/internal"
-import { LmdbStorage } from "@distkv/storage-lmdb"
+import { LmdbStorage, replaceDirectory } from "@distkv/storage-lmdb"
 import { Effect, Layer } from "effect"
 import { connect } from "node:net"
 import { failed } from "../ExitStatus.ts"
@@ -45,7 +45,7 @@ export const recover = (flags: Flags) =>
   Effect.scoped(Effect.gen(function*() {
     const { dataDir, markFile } = flags
     yield* checkExists(dataDir)
-    const made = yield* Effect.mapError(LmdbStorage.replace(dataDir), asFailure)
+    const made = yield* Effect.mapError(replaceDirectory(dataDir), asFailure)
     const storage = LmdbStorage.layer({ directory: dataDir, markFile, lock: made.lock })
     const done = yield* Effect.gen(function*() {
       const { found } = yield* Offline.foundLog

@@ -2,7 +2,7 @@
 import { tokenJson } from "@distkv/client/internal"
 import type { Address, NodeId } from "@distkv/core"
 import { Offline } from "@distkv/core/internal"
-import { LmdbStorage } from "@distkv/storage-lmdb"
+import { LmdbStorage, replaceDirectory } from "@distkv/storage-lmdb"
 import { keepOwner, leastReserveBytes } from "@distkv/storage-lmdb/internal"
 import { Keys } from "@distkv/transport-ssh"
 import { Effect, Layer } from "effect"
@@ -76,7 +76,7 @@ export const createFirstNode = Effect.fnUntraced(function*(
         ? `there is no space left on the disk of ${dataDir}: make room for twice the data, and restore again`
         : message
     )
-  const made = yield* LmdbStorage.replace(dataDir).pipe(
+  const made = yield* replaceDirectory(dataDir).pipe(
     Effect.tapErrorTag("StorageFailed", () => cleanUp),
     Effect.mapError(explain)
   )

@@ -1,20 +1,10 @@
 /** The routes for workflows and queues. Their code is loaded for the first request. */
-import { InvalidRequest } from "@distkv/core"
 import { Effect } from "effect"
 import type { CallName } from "../inspection/Calls.ts"
 import { jobRoutes } from "../inspection/JobRoutes.ts"
 import type { RawRow } from "../serving/Route.ts"
 
-/** `distkv` contains that package. For `@distkv/server` alone it is optional. */
-const load = Effect.tryPromise({
-  try: () => import("../inspection/Calls.ts"),
-  catch: (cause) =>
-    new InvalidRequest({
-      message: `this node cannot show workflows or queues; install @distkv/effect beside it: ${
-        (cause as Error).message
-      }`
-    })
-})
+const load = Effect.promise(() => import("../inspection/Calls.ts"))
 
 const toRow = (rights: "read" | "write", name: CallName): RawRow => ({
   rights,

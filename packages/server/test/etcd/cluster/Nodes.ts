@@ -1,8 +1,8 @@
 /** Three nodes in memory that speak etcd's protocol, whose links can be cut, and helpers that wait for a state. */
+import { DistKvClient } from "@distkv/client"
 import { DistKv, DistKvLayer, MemoryLogStore, MemoryStateStore, MemoryTransport, type NodeId } from "@distkv/core"
 import type { AccessRole, SettingsInput } from "@distkv/core"
 import { Context, Effect, Layer, Logger, Redacted, Schedule, type Scope } from "effect"
-import { DistKvClient } from "../../../src/client.ts"
 import { HttpServer } from "../../../src/HttpServer.ts"
 import { operator } from "../../access/Guarded.ts"
 import { type Client, connect, type Etcd } from "../Etcd.ts"

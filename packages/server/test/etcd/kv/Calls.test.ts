@@ -1,6 +1,6 @@
+import { DistKvClient } from "@distkv/client"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Redacted } from "effect"
-import { DistKvClient } from "../../../src/client.ts"
 import { operator } from "../../access/Guarded.ts"
 import { connect, type Message, onEtcd } from "../Etcd.ts"
 import { ask, compare, del, errors, expectAnswers, get, put, send, txn } from "./Requests.ts"

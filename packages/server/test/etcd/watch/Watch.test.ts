@@ -1,8 +1,8 @@
 /** The options and edges of etcd's Watch service, on one node. */
+import { DistKvClient } from "@distkv/client"
 import { DistKv, DistKvLayer } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Layer, Redacted, Schedule } from "effect"
-import { DistKvClient } from "../../../src/client.ts"
 import { operator } from "../../access/Guarded.ts"
 import { connect, type Etcd, type Message, onEtcd } from "../Etcd.ts"
 import { openWatching, show } from "./Watching.ts"

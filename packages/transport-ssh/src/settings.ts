@@ -1,2 +1,0 @@
-/** `@distkv/transport-ssh/settings`: internal, and kept for the programs that use it. No name is added. */
-export { /** @deprecated Internal to distkv. */ sshSettings } from "./internal.ts"

@@ -63,7 +63,7 @@ it("a refused increment names its cause, and changes nothing", async () => {
 type GivenOp<Call extends (txn: never) => unknown> = Parameters<Call>[0] extends
   { then?: ReadonlyArray<infer O> | undefined } ? O : unknown
 
-/** Written as for 0.3.0. This and the next stop compiling if one of the released unions gains a member. */
+/** This and the next stop compiling if one of the released unions gains a member. */
 const nameOperation = (op: Op | Core.Op): string => {
   if ("set" in op) return `set of ${op.set.value.length} bytes, for ${typeof op.set.ttl}`
   return "delete" in op || "deleteRange" in op || "get" in op || "list" in op ? "other" : op satisfies never

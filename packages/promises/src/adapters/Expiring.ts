@@ -39,7 +39,7 @@ const isJson = (text: string): boolean => {
 
 /**
  * Encodes a cache entry. JSON that would be too large once it is escaped is embedded as it is. Its deadline is then in
- * `until`, and `deadline` is 0, so that 0.4.0 takes the entry for expired.
+ * `until`, and `deadline` is 0, so that a reader which ignores `until` takes the entry for expired.
  */
 export const encodeCached = (
   key: string,

@@ -14,7 +14,7 @@ export interface Surroundings {
 /** The adapters are a bundle of their own, so the symbol is a global one. */
 export const surroundingsKey: symbol = Symbol.for("distkv.surroundings")
 
-/** For an application's own wrapper of a store, and for what the store of an older package lacks. */
+/** For an application's own wrapper of a store. */
 const plain: Surroundings = {
   now: () => Date.now(),
   sleep: (ms) => new Promise((resolve) => void setTimeout(resolve, ms)),
@@ -24,4 +24,4 @@ const plain: Surroundings = {
   delayClose: () => undefined
 }
 
-export const findSurroundings = (kv: object): Surroundings => ({ ...plain, ...Reflect.get(kv, surroundingsKey) })
+export const findSurroundings = (kv: object): Surroundings => Reflect.get(kv, surroundingsKey) ?? plain

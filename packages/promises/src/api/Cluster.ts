@@ -107,7 +107,7 @@ export interface Status {
     readonly commands: number
     /** The names of the commands that distkv lacks, and that any client has sent while this node was the owner. */
     readonly unknownCommands: ReadonlyArray<string>
-    /** What needs attention, the most urgent first. All replicas have the owner's findings. Absent on version 0.5.0. */
+    /** What needs attention, the most urgent first. All replicas have the owner's findings. */
     readonly findings?: ReadonlyArray<{
       /** Such as `memoryFull`. It is also the label of the metric `distkv_redis_finding`. */
       readonly kind: string
@@ -117,7 +117,7 @@ export interface Status {
       /** Names and code are in backticks. */
       readonly remedy: string
     }>
-    /** What this node has counted as the owner, since it last loaded the keys. Absent on version 0.5.0. */
+    /** What this node has counted as the owner, since it last loaded the keys. */
     readonly counters?: {
       /** The keys that reading commands have found, and those that were missing. */
       readonly hits: number
@@ -167,7 +167,7 @@ export interface NodeMetrics {
   readonly sessions: number
   /** The calls at this node that got `Overloaded`. */
   readonly overloaded: number
-  /** The same by the error's `reason`. Absent if a remote node runs 0.8.0 or older. */
+  /** The same by the error's `reason`. */
   readonly overloadedBy?: Readonly<Record<OverloadReason | "unknown", number>> | undefined
   readonly peerMessagesDropped: number
   readonly peerWritesRefused: number

@@ -79,7 +79,7 @@ export interface RedisOptions {
   readonly notifyKeyspaceEvents?: string | undefined
   /**
    * A crash of the owner closes all subscribers, since they may have missed messages. Default: false, but true for a
-   * store that has served Redis before 0.7.0.
+   * store that has served Redis without recording this default.
    */
   readonly closeSubscribers?: boolean | undefined
 }

@@ -21,7 +21,7 @@ const exitMs = 1000
 
 type Action = () => unknown
 
-/** How the process has come to its end. The listeners of releases up to 0.5.0 do not tell. */
+/** How the process has come to its end. */
 export interface Ending {
   /** The application has handled an earlier signal. Nodes in threads are then closed as at an exit. */
   readonly isExit: boolean
@@ -29,7 +29,7 @@ export interface Ending {
   readonly isRepeated: boolean
 }
 
-type Close = (ending?: Ending) => Promise<unknown>
+type Close = (ending: Ending) => Promise<unknown>
 
 /** Copies of this module share one, also across releases, or each would take the others for the application. */
 interface Listening {

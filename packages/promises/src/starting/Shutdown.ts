@@ -7,8 +7,6 @@
  *     draining   another signal, and nobody listens any more    the same, without waiting for the jobs
  *     draining   nothing else keeps the process alive           closed
  *     draining   the process still runs after a minute          working
- *
- * The listener may be that of release 0.4.0, so this uses only the two calls that it has.
  */
 import { defaultTimeoutMs } from "@distkv/core/internal/contract"
 import { defaultShutdownMs } from "@distkv/jobs/internal"
@@ -127,7 +125,7 @@ class Shutdown {
     return Effect.timeoutOption(Effect.delay(poll, lastHolderMs), defaultShutdownMs)
   }
 
-  async #end({ isExit, isRepeated }: Ending = { isExit: false, isRepeated: false }): Promise<void> {
+  async #end({ isExit, isRepeated }: Ending): Promise<void> {
     this.#isEnding = true
     if (!isRepeated) await Promise.all(findDrains())
     await closeAll([...this.#listening].filter((store) => !isExit || !store.closesAtExit()))

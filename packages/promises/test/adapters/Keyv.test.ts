@@ -98,7 +98,7 @@ it("lets two servers share a cache of cache-manager", async () => {
   expect([await askB(), await askA()]).toEqual([2, 2])
 })
 
-it("stores nearly 1 MiB of JSON exactly, in a form that 0.4.0 misses, and smaller entries as 0.4.0 does", async () => {
+it("stores nearly 1 MiB of JSON exactly, with its deadline in `until`, and smaller entries as escaped text", async () => {
   const kv = await openMemory()
   const store = keyvStore(withoutExpiry(kv))
   const key = 'a,"json":'

@@ -1,11 +1,11 @@
-/** Servers of Socket.IO share commits, except while a server of 0.4.0 listens. */
+/** Servers of Socket.IO share commits. */
 import { createServer } from "node:http"
 import { Server, type ServerOptions } from "socket.io"
 import { ClusterAdapterWithHeartbeat } from "socket.io-adapter"
 import { expect, it, onTestFinished, vi } from "vitest"
 import { socketIoAdapter, type SocketIoAdapterOptions } from "../../src/adapters/index.ts"
 import { type DistKv, DistKvError } from "../../src/index.ts"
-import { hour, openMemory, readRevision, replaceCalls, waitFor } from "./Setup.ts"
+import { openMemory, readRevision, replaceCalls, waitFor } from "./Setup.ts"
 
 const count = (length: number): Array<number> => Array.from({ length }, (_, n) => n)
 
@@ -21,42 +21,6 @@ const serveWith = (adapter: ServerOptions["adapter"]) => {
 
 const serve = (kv: DistKv, options: SocketIoAdapterOptions = { heartbeatInterval: "50s", heartbeatTimeout: "1m" }) =>
   serveWith(socketIoAdapter(kv, ClusterAdapterWithHeartbeat, options))
-
-/** A server with the protocol of 0.4.0: each message is one value of its namespace's key. */
-const serveOlder = async (kv: DistKv) => {
-  const key = "channel/%2F"
-  const sinceRevision = await readRevision(kv) + 1
-  class OlderAdapter extends ClusterAdapterWithHeartbeat {
-    isClosed = false
-    constructor(namespace: object) {
-      super(namespace, { heartbeatInterval: hour, heartbeatTimeout: 2 * hour })
-    }
-    override close(): void {
-      this.isClosed = true
-      super.close()
-    }
-    async doPublish(message: object): Promise<string> {
-      return String((await kv.set(key, JSON.stringify(message), { ttl: "1m" })).revision)
-    }
-    async doPublishResponse(to: string, response: object): Promise<void> {
-      await this.doPublish({ ...response, to })
-    }
-    async listen(): Promise<void> {
-      for await (const message of kv.watch({ key }, { sinceRevision })) {
-        if (this.isClosed) return
-        if (message.type !== "Changes") continue
-        for (const event of message.events) if (event.type === "Put") this.onMessage(event.entry.json() as never)
-      }
-    }
-  }
-  const server = serveWith(function create(namespace: object) {
-    const adapter = new OlderAdapter(namespace)
-    adapter.listen().catch((error: DistKvError) => expect(error.code).toBe("Shutdown"))
-    return adapter
-  })
-  await waitFor(async () => expect(await kv.get(key)).not.toBeNull())
-  return server
-}
 
 /** Returns a function that lets all servers send their heartbeats. */
 const takeHeartbeats = (): () => void => {
@@ -142,48 +106,12 @@ it("does not hear a server with a longer prefix", async () => {
   await waitFor(() => expect(b.heard).toEqual([0]))
 })
 
-it("reaches a running server of 0.4.0 with its very first message", async () => {
+// fails-with: adapter-ignores-single-messages
+it("hears the single messages that a server of 0.9.0 sends after a failed search", async () => {
   const kv = await openMemory()
-  const older = await serveOlder(kv)
-  serve(kv).send(600)
-  await waitFor(() => expect(older.heard).toEqual(count(600)))
-})
-
-it("finds a server of 0.4.0 whose key has expired between rare heartbeats", async () => {
-  const kv = await openMemory()
-  const older = await serveOlder(kv)
-  await kv.advanceTime("2m")
-  const { meet, send } = serve(kv, { heartbeatInterval: "1h" })
-  await meet(2)
-  send(3)
-  await waitFor(() => expect(older.heard).toEqual(count(3)))
-})
-
-it("talks to a server of 0.4.0 that joins, and returns to batches a minute after it has left", async () => {
-  const kv = await openMemory()
-  const beat = takeHeartbeats()
   const [a, b] = [serve(kv), serve(kv)]
   await a.meet(2)
-  const older = await serveOlder(kv)
-  await older.meet(3)
-  older.send(3)
-  await waitFor(() => expect([a.heard, b.heard]).toEqual([count(3), count(3)]))
-  const countCommits = async (): Promise<number> => {
-    const before = await readRevision(kv)
-    b.heard.length = 0
-    a.send(100)
-    await a.io.timeout(60_000).fetchSockets()
-    expect(b.heard).toEqual(count(100))
-    return await readRevision(kv) - before
-  }
-  // Nothing arrives between these heartbeats, as in an outage.
-  for (const _ of count(3)) beat()
-  await countCommits()
-  expect(older.heard).toEqual(count(100))
-  await older.io.close()
-  await a.meet(2)
-  beat()
-  expect(await countCommits()).toBeGreaterThan(100)
-  beat()
-  expect(await countCommits()).toBeLessThan(10)
+  const message = { readsBatches: true, type: 9, uid: "other", nsp: "/", data: { packet: ["n", 7] } }
+  await kv.set("channel/%2F", JSON.stringify(message), { ttl: "1m" })
+  await waitFor(() => expect([a.heard, b.heard]).toEqual([[7], [7]]))
 })

@@ -50,7 +50,7 @@ it("says which store it is, and warns of settings that come later", async () => 
 it("a store that was made without the file keeps its data and settings, until it is marked", async () => {
   const project = await Project.make()
   expect(await project.run(count)).toMatchObject({ stdout: "1\n" })
-  // Release 0.5.0 made no mark.
+  // A stored directory may lack the mark.
   rmSync(project.path("raft/uses.dotenv"))
   for (const [i, text] of ["DISTKV_DATA_DIR=${DATA}", "DISTKV_PEERS=127.0.0.1:1", "DISTKV_DATA_DIR=other"].entries()) {
     project.write({ ".env": text })

@@ -168,16 +168,6 @@ it("a directory that is held without shared, or by distkv start, is refused with
   }
 })
 
-it("a directory that a release up to 0.3.0 holds is refused", async () => {
-  const dataDir = makeDirectory()
-  await startUser({}, ["--no-warnings"]).run((kit, path) => {
-    const database = new (process.getBuiltinModule("node:sqlite").DatabaseSync)(path)
-    database.exec("PRAGMA journal_mode = MEMORY; PRAGMA locking_mode = EXCLUSIVE; BEGIN EXCLUSIVE")
-    Object.assign(kit, { database })
-  }, join(dataDir, "lock"))
-  assert.include((await rejection("AlreadyOpened", attach(dataDir))).message, "does not share it")
-})
-
 it("a replica that is taken over stays the same member, with the peers and secret of its first owner", async () => {
   const dataDirs = [makeDirectory(), makeDirectory(), makeDirectory()] as const
   const ports = [await drawPort(), await drawPort(), await drawPort()]

@@ -81,7 +81,7 @@ export class Increments {
         for (const { by, resolve } of sum.calls) resolve({ endsInMs, value: count += by })
       }
     } catch (error) {
-      // These refusals have changed nothing. They may concern one key only, or a member that is too old for the txn.
+      // These refusals have changed nothing. They may concern one key only.
       if (hasCode(error, "InvalidRequest", "Forbidden", "StorageFull")) return this.#sendEach(sums)
       for (const { reject } of sums.flatMap(({ calls }) => calls)) reject(error)
     }

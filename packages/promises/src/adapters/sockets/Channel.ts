@@ -5,14 +5,12 @@
 import type { Entry } from "../../api/Keys.ts"
 import { hasCode, makeWarn, pause, type Warn } from "../Failures.ts"
 import type { AdapterStore } from "../Opening.ts"
-import { decodeMessages, encodeMessage, type Message, messageType } from "./Messages.ts"
-import { batchKeyPart, messageTtlMs, OlderServers } from "./OlderServers.ts"
+import { decodeMessages, type Message, messageType } from "./Messages.ts"
 import { Outbox } from "./Outbox.ts"
 
 export interface ChannelSettings {
   readonly prefix: string
   readonly heartbeatInterval: number
-  readonly heartbeatTimeout: number
 }
 
 /** The adapter of one namespace. */
@@ -29,24 +27,19 @@ export class Channel {
   readonly #kv: AdapterStore
   readonly #settings: ChannelSettings
   readonly #warn: Warn
-  readonly #older: OlderServers
   readonly #subscribers = new Map<string, Subscriber>()
   readonly #closed = new AbortController()
   readonly #heartbeats: ReturnType<typeof setInterval>
   #isWatching = false
-  /** True if anything has arrived since the last heartbeat, such as that heartbeat itself. */
-  #hasReceived = false
 
   constructor(kv: AdapterStore, settings: ChannelSettings) {
-    const { heartbeatInterval, heartbeatTimeout, prefix } = settings
+    const { heartbeatInterval, prefix } = settings
     const warn = makeWarn(kv, prefix)
     this.#kv = kv
     this.#settings = settings
     // A server that closes after its store cannot say goodbye, which needs no warning.
     this.#warn = (effect, error) => this.isClosed && hasCode(error, "Shutdown") ? undefined : warn(effect, error)
-    this.#older = new OlderServers(kv, prefix, heartbeatTimeout)
-    this.#older.search()
-    this.outbox = new Outbox(kv, prefix, this.#older, this.#warn)
+    this.outbox = new Outbox(kv, prefix, this.#warn)
     this.#heartbeats = setInterval(() => this.#sendHeartbeats(), heartbeatInterval).unref()
     void this.#watch().then(() => clearInterval(this.#heartbeats))
   }
@@ -72,17 +65,11 @@ export class Channel {
 
   /** The others answer a greeting with a heartbeat, so it is sent only once the watch has started. */
   #greet(namespace: string, { uid }: Subscriber): void {
-    const greeting = { type: messageType.greeting, uid, nsp: namespace }
-    this.outbox.add(namespace, greeting)
-    if (this.#settings.heartbeatInterval < messageTtlMs) return
-    // The keys of older servers expire between such rare heartbeats. The short ttl tells this key from theirs.
-    void this.#older.searched.then(() => this.outbox.sendSingle({ namespace, json: encodeMessage(greeting) }, 1000))
+    this.outbox.add({ type: messageType.greeting, uid, nsp: namespace })
   }
 
   #sendHeartbeats(): void {
-    if (this.#hasReceived) this.#older.noteSilence(this.#settings.heartbeatInterval)
-    this.#hasReceived = false
-    for (const [nsp, { uid }] of this.#subscribers) this.outbox.add(nsp, { type: messageType.heartbeat, uid, nsp })
+    for (const [nsp, { uid }] of this.#subscribers) this.outbox.add({ type: messageType.heartbeat, uid, nsp })
   }
 
   /** Delivers messages until the channel or the store is closed. It never rejects. */
@@ -112,17 +99,14 @@ export class Channel {
 
   #noteStart(): void {
     this.#isWatching = true
-    // An older server may have started between the last search and this watch.
-    this.#older.search()
     for (const [namespace, subscriber] of this.#subscribers) this.#greet(namespace, subscriber)
   }
 
+  /** Reads batches, and the single messages that a server of 0.9.0 may write to the key of their namespace. */
   #deliver(entry: Entry): void {
-    const isSingle = this.#older.isNamespaceKey(entry.key)
-    if (!isSingle && entry.key !== this.#settings.prefix + batchKeyPart) return
-    this.#hasReceived = true
+    // Keys in deeper folders belong to an adapter with a longer prefix.
+    if (entry.key.includes("/", this.#settings.prefix.length)) return
     for (const message of decodeMessages(entry.text())) {
-      if (isSingle && message.readsBatches !== true) this.#older.noteMessage()
       const subscriber = this.#subscribers.get(message.nsp ?? "")
       if (subscriber === undefined || (message.to ?? subscriber.uid) !== subscriber.uid) continue
       this.#logFailure(() => subscriber.onMessage(message, String(entry.modRevision)))

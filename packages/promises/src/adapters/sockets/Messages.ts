@@ -26,17 +26,12 @@ export interface Message {
   readonly data?: object
   /** The `uid` for which a response is meant. */
   readonly to?: string
-  /** Set on a message that is sent singly by a server that can read batches. */
-  readonly readsBatches?: true
 }
 
 /** The numbers of Socket.IO's `MessageType`. */
 export const messageType = { greeting: 1, heartbeat: 2, broadcast: 3, join: 4, leave: 5, disconnect: 6 } as const
 
 export const encodeMessage = (message: Message): string => JSON.stringify(message, markBytes)
-
-/** Adds `readsBatches` to an encoded message. */
-export const markSingle = (json: string): string => `{"readsBatches":true,${json.slice(1)}`
 
 /** Reads a single message, or a batch, which is an array. A reviver is slow, so only a text with a mark gets one. */
 export const decodeMessages = (text: string): ReadonlyArray<Message> =>

@@ -1,21 +1,15 @@
 /** Sends the messages of one server in order. Those that come while a commit is under way share the next one. */
 import { hasCode, pause, type Warn } from "../Failures.ts"
-import { toKeyPart } from "../Keys.ts"
 import type { AdapterStore } from "../Opening.ts"
 import { findSurroundings } from "../Surroundings.ts"
-import { encodeMessage, markSingle, type Message } from "./Messages.ts"
-import { batchKeyPart, messageTtlMs, type OlderServers } from "./OlderServers.ts"
+import { encodeMessage, type Message } from "./Messages.ts"
 
-interface Outgoing {
-  readonly namespace: string
-  readonly json: string
-}
-
+/** The key of all batches, below the prefix. No namespace has this key, since their keys escape the `#`. */
+const batchKeyPart = "#all"
+const batchTtlMs = 60_000
 /** Lengths are in characters, each of which takes up to three bytes. */
 const batchLength = 256 * 1024
 const mostWaitingLength = 64 * 1024 * 1024
-/** So many single messages are on their way together, which is far below a caller's quota of waiting writes. */
-const singlesAtOnce = 256
 const attemptsWhenOverloaded = 20
 
 const lost = "a message may not have reached the other servers"
@@ -25,24 +19,22 @@ export class Outbox {
   sending: Promise<void> | null = null
   readonly #kv: AdapterStore
   readonly #prefix: string
-  readonly #older: OlderServers
   readonly #warn: Warn
-  readonly #waiting: Array<Outgoing> = []
+  readonly #waiting: Array<string> = []
   #waitingLength = 0
 
-  constructor(kv: AdapterStore, prefix: string, older: OlderServers, warn: Warn) {
+  constructor(kv: AdapterStore, prefix: string, warn: Warn) {
     this.#kv = kv
     this.#prefix = prefix
-    this.#older = older
     this.#warn = warn
   }
 
   /** Encodes the message at once, so the caller may change its data afterwards. Failures are logged. */
-  add(namespace: string, message: Message): void {
+  add(message: Message): void {
     if (this.#waitingLength > mostWaitingLength) return this.#warn(lost, "64 MiB of messages wait for the store")
     try {
       const json = encodeMessage(message)
-      this.#waiting.push({ namespace, json })
+      this.#waiting.push(json)
       this.#waitingLength += json.length
     } catch (error) {
       return this.#warn(lost, error)
@@ -50,26 +42,19 @@ export class Outbox {
     if (this.sending === null) findSurroundings(this.#kv).delayClose(this.sending = this.#sendAll())
   }
 
-  /** Sends an encoded message in the form that older servers read. */
-  sendSingle({ json, namespace }: Outgoing, ttl: number = messageTtlMs): Promise<void> {
-    return this.#write(toKeyPart(namespace), markSingle(json), ttl).catch((error) => this.#warn(lost, error))
-  }
-
   async #sendAll(): Promise<void> {
-    while (this.#waiting.length > 0) {
-      await this.#older.searched
-      if (this.#older.arePresent) await Promise.all(this.#take(singlesAtOnce).map((one) => this.sendSingle(one)))
-      else await this.#sendBatch(this.#take(Infinity))
-    }
+    // The caller may be in a loop. Without this wait, its first message would take a commit of its own.
+    await Promise.resolve()
+    while (this.#waiting.length > 0) await this.#sendBatch(this.#take())
     this.sending = null
   }
 
   /** Removes the oldest messages that fit a batch, and at least one. */
-  #take(most: number): ReadonlyArray<Outgoing> {
+  #take(): ReadonlyArray<string> {
     let length = 0
     let count = 0
-    for (const { json } of this.#waiting) {
-      if (count === most || (count > 0 && length + json.length > batchLength)) break
+    for (const json of this.#waiting) {
+      if (count > 0 && length + json.length > batchLength) break
       length += json.length
       count++
     }
@@ -77,9 +62,9 @@ export class Outbox {
     return this.#waiting.splice(0, count)
   }
 
-  async #sendBatch(batch: ReadonlyArray<Outgoing>): Promise<void> {
+  async #sendBatch(batch: ReadonlyArray<string>): Promise<void> {
     try {
-      await this.#write(batchKeyPart, `[${batch.map(({ json }) => json).join()}]`, messageTtlMs)
+      await this.#write(`[${batch.join()}]`)
     } catch (error) {
       if (batch.length === 1 || !hasCode(error, "InvalidRequest")) return this.#warn(lost, error)
       // The store's `maxValueBytes` is below the default.
@@ -88,10 +73,10 @@ export class Outbox {
     }
   }
 
-  async #write(keyPart: string, value: string, ttl: number): Promise<void> {
+  async #write(value: string): Promise<void> {
     for (let attempt = 1;; attempt++) {
       try {
-        return void await this.#kv.set(this.#prefix + keyPart, value, { ttl })
+        return void await this.#kv.set(this.#prefix + batchKeyPart, value, { ttl: batchTtlMs })
       } catch (error) {
         if (!hasCode(error, "Overloaded") || attempt === attemptsWhenOverloaded) throw error
         await pause()

@@ -83,7 +83,7 @@ const extendAdapter = (
     }
 
     async doPublish(message: Message): Promise<void> {
-      this.#channel.outbox.add(this.nsp.name, message)
+      this.#channel.outbox.add(message)
     }
 
     doPublishResponse(to: string, response: Message): Promise<void> {
@@ -122,7 +122,7 @@ export const socketIoAdapter = <Adapter extends { onResponse(response: never): v
   return function createAdapter(namespace: Namespace) {
     const { server = namespace } = namespace
     if (channels.get(server)?.isClosed !== false) {
-      channels.set(server, new Channel(store, { prefix, heartbeatInterval, heartbeatTimeout }))
+      channels.set(server, new Channel(store, { prefix, heartbeatInterval }))
     }
     return new DistKvAdapter(namespace, channels.get(server)!) as Adapter
   }

@@ -22,7 +22,7 @@ const Overview = ({ cluster }: { readonly cluster: Cluster }): VNode => {
     "Voters": expect === null ? null : `${voters} (expect ${expect})`,
     "May fail": failureTolerance === null ? "–" : `${failureTolerance} of ${plural(voters, "voter")}`,
     "Keys": keys === undefined ? "–" : count(keys),
-    "Revision": revision === undefined ? "–" : count(revision)
+    "Revision": count(revision)
   }
   return (
     <section class="card overview" aria-label="Members">

@@ -87,7 +87,7 @@ const spareVoters = "Do not restart or upgrade a healthy voter until the others 
 function* ofMembers(members: ReadonlyArray<Member>, cluster: Cluster): Generator<Finding> {
   const { failureTolerance, leader, nodeId, ready, replica } = cluster
   const waiting = leader === null ? undefined : replica?.waiting ?? undefined
-  const isJoining = waiting !== undefined && ready?.member === false
+  const isJoining = waiting !== undefined && !ready.member
   if (isJoining) yield warn(`${nodeId} is waiting`, "", waiting)
   const lack = isJoining ? undefined : waiting
   const isAtRisk = leader !== null && failureTolerance === 0 && shouldSurviveFailure(cluster)
@@ -138,10 +138,10 @@ function* ofCluster(cluster: Cluster, terms: Terms): Generator<Finding> {
   if (cluster.disk?.state === "slow") yield warn(`${nodeId} reports a slow disk`, "", cluster.disk.problem)
   if (cluster.disk?.state === "stalled") {
     yield bad(`The disk of ${nodeId} has stalled`, "Check its volume. The node goes on when the disk does.")
-  } else if (ready?.storage === false) {
+  } else if (!ready.storage) {
     yield bad(`The disk of ${nodeId} is full or has failed`, "Free space on it, and read the node's log.")
   }
-  if (ready?.applied === false && cluster.snapshot === undefined) {
+  if (!ready.applied && cluster.snapshot === undefined) {
     yield warn(
       `${nodeId} has a backlog of entries to apply`,
       "If this lasts, check its processor and disk, or write less."

@@ -16,7 +16,7 @@ const texts: Readonly<Record<Reason, readonly [cause: string, remedy: string]>> 
   unknown: ["it was overloaded", "Spread clients over all nodes, or send fewer calls at once."]
 }
 
-/** The title and the advice for the commonest reason between two readings. Older nodes name none. */
+/** The title and the advice for the commonest reason between two readings. */
 export const describeOverload = (id: string, first: Counts, last: Counts): [title: string, advice: string] => {
   const count = (reason: Reason): number => (last.overloadedBy?.[reason] ?? 0) - (first.overloadedBy?.[reason] ?? 0)
   const reason = (Object.keys(texts) as Array<Reason>).reduce((a, b) => count(b) > count(a) ? b : a, "unknown")

@@ -76,7 +76,7 @@ const UnknownCommands = ({ names }: { readonly names: ReadonlyArray<string> }): 
 
 const explainAbsence = ({ owner, problem }: Redis, hasLeader: boolean): string =>
   !hasLeader ? "The details return with a leader." : owner !== null
-    ? `The owner, ${visible(owner)}, gives no details. It is busy, or runs version 0.5.0.`
+    ? `The owner, ${visible(owner)}, gives no details. It is busy.`
     : problem === null
     ? "No client has connected yet."
     : "The details return with an owner."

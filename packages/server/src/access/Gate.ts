@@ -108,7 +108,7 @@ export class Gate {
       return caller.ended() ?? caller
     }
     if (!secret.startsWith(operatorStart)) return caller
-    // With DISTKV_DATA_DIR set, older commands send that node's token to any node, also to those that need none.
+    // With `--data-dir`, a command sends that node's token to all its endpoints, also to nodes that need none.
     const other = this.#byConnection(connection)
     return other instanceof Caller ? other : otherOperator
   }

@@ -38,8 +38,7 @@ export const readRedisDetails = Effect.fnUntraced(function*(
   { showsNames }: { readonly showsNames: boolean }
 ): Effect.fn.Return<RedisDetails | null, Shutdown> {
   const { redis } = yield* kv.status
-  // Version 0.5.0 has neither findings nor details.
-  if (redis?.findings === undefined) return null
+  if (redis === undefined) return null
   const askRemote = findRemoteDetails(findCurrent(kv))
   const details = askRemote === undefined
     ? yield* readers.get(redis.url) ?? Effect.succeed(null)

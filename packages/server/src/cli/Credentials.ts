@@ -50,7 +50,7 @@ const readOperatorToken = (dataDir: string): Found =>
 const readLocalNode = (dataDir: string): Effect.Effect<LocalNode, CommandFailed> =>
   Effect.all({
     url: readOperatorFile(dataDir, "url"),
-    // Nodes before 0.3.0 do not write this file.
+    // A stored directory may have only the URL, until its node starts again.
     listen: Effect.orElseSucceed(readOperatorFile(dataDir, "listen"), () => undefined)
   })
 

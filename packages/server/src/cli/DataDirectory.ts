@@ -1,7 +1,6 @@
 /**
  * Finds the data directory of a command without `--data-dir` as `run` does: in the environment, in `./.env`, or at its
- * default. Commands have been released that looked at less. So where one of those has a target, it keeps that, and
- * warns.
+ * default. A command that has a target without `./.env` keeps that, and warns.
  */
 import { defaultDataDir } from "@distkv/core/internal"
 import { readHolder } from "@distkv/storage-lmdb/internal"

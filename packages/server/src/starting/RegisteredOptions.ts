@@ -22,7 +22,7 @@ export interface Registered {
   readonly known: ReadonlyMap<string, string | undefined>
   /** The variables that were taken from `.env`. */
   readonly fromFile: ReadonlyArray<string>
-  /** False if an older store keeps its settings, and so must not be marked. */
+  /** False if a store without the mark keeps its settings, and so must not be marked. */
   readonly obeysFile: boolean
   readonly warnings: ReadonlyArray<string>
 }
@@ -67,7 +67,7 @@ const obeyFile = Effect.fnUntraced(function*(file: DotEnv, environment: Variable
   }
 })
 
-/** A store that release 0.5.0 would open goes on as it was, even beside a file that cannot be used. */
+/** An existing store without the mark goes on as it was, even beside a file that cannot be used. */
 export const chooseOptions = Effect.fnUntraced(function*(
   folder: string,
   environment: Variables

@@ -40,7 +40,7 @@ describe("the operator's token", () => {
       }
       yield* runInProcess(["get", "k", "--data-dir", dir], { env })
       assert.deepStrictEqual([other.take(), own.take()], [[true], [true]])
-      // A node of 0.2.0 writes only its URL.
+      // A stored directory may have only the URL.
       fs.rmSync(path.join(dir, "operator.listen"))
       fs.writeFileSync(path.join(dir, "operator.url"), `${own.url}\n`)
       yield* runInProcess(["get", "k"], { env })

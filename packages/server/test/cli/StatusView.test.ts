@@ -102,7 +102,7 @@ describe("the status of a cluster", () => {
     assert.include(text, "snapshot  for n2: the leader is building it")
   })
 
-  it("reads what older nodes say, which leaves out what is new", () => {
+  it("shows no link as lost if the transport does not tell", () => {
     const json = Schema.encodeSync(ClusterJson)(clusterOf([memberOf(1), memberOf(2)]))
     const members = json.members.map(({ connected: _, ...member }) => member)
     assert.notInclude(textOf(statusLines(Schema.decodeUnknownSync(ClusterJson)({ ...json, members }))), "LOST")

@@ -128,7 +128,7 @@ export interface Setup extends HttpServerOptions, HttpListenerOptions {
   readonly node?: Layer.Layer<DistKv, unknown>
 }
 
-/** A copy of a node's service. Like a cluster with an older member, it takes no nested txns. */
+/** A copy of a node's service, which takes no nested txns. */
 export const wrappedNode: Layer.Layer<DistKv, unknown> = Layer.fresh(
   Layer.provide(Layer.effect(DistKv, Effect.map(DistKv, (kv) => ({ ...kv }))), DistKvLayer.memory)
 )

@@ -70,7 +70,6 @@ describe("behind a proxy", () => {
         assert.strictEqual((yield* Effect.flip(client.demoteMember(`other/../${nodeId}`)))._tag, "NotFound")
         const { token } = yield* client.tokens.create({ name: "root", role: "admin" })
         const admin = yield* DistKvClient.make({ endpoints, token })
-        // A refusal must not make the client take the node for an older one.
         assert.strictEqual((yield* Effect.flip(admin.tokens.revoke("absent")))._tag, "NotFound")
         assert.isTrue((yield* admin.tokens.revoke("root")).last)
       }))

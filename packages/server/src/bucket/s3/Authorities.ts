@@ -35,7 +35,7 @@ const trustAlso = (bundle: string): Fetch => {
 }
 
 /**
- * A `fetch` that also trusts the authorities in this PEM file. Releases before 0.9.0 ignored the variable, so the
+ * A `fetch` that also trusts the authorities in this PEM file. The variable may be set for other programs, so the
  * defaults stay trusted, and a wrong file gets only a warning.
  */
 export const makeTrustingFetch = (path: string | undefined): Effect.Effect<Fetch> =>

@@ -1,7 +1,7 @@
 /** `indexes`: lists the indexes of collections, and drops one. */
 import type { DistKvClient } from "@distkv/client"
 import type { Txn } from "@distkv/core"
-import { describeIndex, explainOlderNode, retryStep, SettingText, toEntryBase } from "@distkv/core/internal"
+import { describeIndex, retryStep, SettingText, toEntryBase } from "@distkv/core/internal"
 import { findIndexStatuses, type IndexRequest, type IndexStatus } from "@distkv/core/internal/contract"
 import { type Duration, Effect, Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
@@ -20,10 +20,7 @@ interface Counts {
 }
 
 const request = (store: Store, index: IndexRequest, timeout: Timeout) =>
-  Effect.mapBoth(store.txn({ index } as Txn, { timeout }), {
-    onSuccess: (result) => findIndexStatuses(result) ?? [],
-    onFailure: (error) => error._tag === "InvalidRequest" ? explainOlderNode(error) : error
-  })
+  Effect.map(store.txn({ index } as Txn, { timeout }), (result) => findIndexStatuses(result) ?? [])
 
 /** Both counts are of one revision. */
 const count = Effect.fnUntraced(function*(store: Store, { id, prefix }: IndexStatus, timeout: Timeout) {

@@ -1,6 +1,6 @@
 /** Deleting a range of any size. */
 import type { ClientError, DistKvClient } from "@distkv/client"
-import { type DeleteRangeOptions, type DeleteRangeResult, InvalidRequest } from "@distkv/core"
+import type { DeleteRangeOptions, DeleteRangeResult } from "@distkv/core"
 import { retryStep, type StepRetry } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { PartlyDone } from "../ExitStatus.ts"
@@ -25,12 +25,7 @@ export const deleteAll = (
   Effect.catchTag(
     retryStep(store.deleteRange(range), { timeout: range.timeout, onWait: () => progress(0, true) }),
     "InvalidRequest",
-    (refusal) =>
-      Effect.mapError(deleteInSteps(store, range, progress), (failure) =>
-        // Older members cannot delete a part of a range.
-        failure._tag === "InvalidRequest"
-          ? new InvalidRequest({ message: `${refusal.message}. Deleting them in steps failed too: ${failure.message}` })
-          : failure)
+    () => deleteInSteps(store, range, progress)
   )
 
 const deleteInSteps = Effect.fnUntraced(function*(

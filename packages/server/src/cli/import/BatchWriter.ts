@@ -23,7 +23,7 @@ export type StoreError = ClientError | ServiceError
 type Store = DistKvClient["Service"]
 type Batch = ReadonlyArray<ImportRecord>
 
-/** A step takes no further record beyond this size. It has at most 128 of them, which nodes of any version accept. */
+/** A step takes no further record beyond this size. It has at most 128 of them. */
 const stepBytes = 256 * 1024
 
 /** The number of steps that run at once. */

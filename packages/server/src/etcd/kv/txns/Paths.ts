@@ -5,10 +5,9 @@
  * A txn that compares and may write becomes a nested txn of the store (`Nested.ts`). One that only reads is evaluated
  * here, at the present revision.
  *
- * So is one that the store does not take: while a member is too old for nested txns, behind a service that wraps the
- * node's, or beyond a limit. That gives one path through the branches, or the error of that path. The store executes
- * the path's steps with guards that hold only if the compares still have the same results. If they fail, all begins
- * again.
+ * So is one that the store does not take: behind a service that wraps the node's, or beyond a limit. That gives one
+ * path through the branches, or the error of that path. The store executes the path's steps with guards that hold only
+ * if the compares still have the same results. If they fail, all begins again.
  */
 import type { Consistency, Guard } from "@distkv/core"
 import { maxTxnEntries } from "@distkv/core/internal"
@@ -36,7 +35,7 @@ export interface Execution {
 
 const tooManyPins = unimplemented(
   `the compares of a txn that writes may look at ${maxTxnEntries} keys and 16 MiB of values, or at ${maxPins} keys ` +
-    "while a member is older than 0.4.0; compare fewer keys, or that a range is empty"
+    "behind a service that wraps the node's; compare fewer keys, or that a range is empty"
 )
 const tooManyWrites = unimplemented(
   `a txn makes at most ${maxOperations} puts and deletes, those of nested txns included; use several txns`

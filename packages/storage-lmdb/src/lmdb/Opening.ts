@@ -25,5 +25,5 @@ export const openRoot = (path: string): Root =>
 
 export const openTable = (root: Root, name: string): Database<Buffer, Buffer> => root.openDB({ name, ...binary })
 
-/** A row of `meta` that exists only within a commit of the commit thread. If it is found, that commit is incomplete. */
+/** A row of `meta` that exists only within a commit. If it is found, that commit is incomplete. */
 export const unfinishedKey: Buffer = Buffer.from("unfinished")

@@ -12,7 +12,7 @@ import { lstat, open, stat } from "node:fs/promises"
 import { join } from "node:path"
 import { crc32 } from "node:zlib"
 import { MarkFile } from "../directory/MarkFile.ts"
-import { openRoot, openTable, type Root } from "../lmdb/Opening.ts"
+import { openRoot, openTable, type Root, unfinishedKey } from "../lmdb/Opening.ts"
 
 /** The size of the state's file, in bytes. */
 export interface Defragmented {
@@ -77,6 +77,18 @@ const copyState = (path: string, copy: string): Promise<number> =>
     return sumRows(root)
   })
 
+/**
+ * Makes a commit that changes no row. A compact copy has no list of free pages, and this commit begins one. Without it,
+ * lmdb 3.5.9 can crash in a large commit, and a rollback to 0.9.0 brings that version back.
+ */
+const beginFreeList = (root: Root): void => {
+  const meta = openTable(root, "meta")
+  root.transactionSync(() => {
+    meta.putSync(unfinishedKey, Buffer.alloc(0))
+    meta.removeSync(unfinishedKey)
+  })
+}
+
 /** Writes both slots, since the older one counts if the newer one is damaged. */
 const lowerMark = async ({ markFile, stepped }: DefragmentOptions, bytes: number): Promise<void> => {
   const file = await MarkFile.read(markFile)
@@ -94,7 +106,7 @@ const lowerMark = async ({ markFile, stepped }: DefragmentOptions, bytes: number
 export const defragmentState = async (options: DefragmentOptions): Promise<Defragmented> => {
   const { directory, freeBytes, stepped, usedBytes } = options
   const path = join(directory, "state.mdb")
-  // Every release removes files with this suffix at its start.
+  // A start removes files with this suffix.
   const copy = join(directory, "defragmented.snapshot")
   const before = await lstat(path)
   if (before.isSymbolicLink()) throw new Error(`${path} is a link; put the file itself there`)
@@ -112,7 +124,10 @@ export const defragmentState = async (options: DefragmentOptions): Promise<Defra
     const sum = await copyState(path, copy)
     stepped?.()
     await finishCopy(copy, before)
-    if (await withRoot(copy, sumRows) !== sum) throw new Error("its copy differs from it; check the disk")
+    await withRoot(copy, (root) => {
+      if (sumRows(root) !== sum) throw new Error("its copy differs from it; check the disk")
+      beginFreeList(root)
+    })
     const { size: bytesAfter } = await stat(copy)
     await lowerMark(options, bytesAfter)
     await fileSystem.rename(copy, path)

@@ -1,10 +1,12 @@
 /** How the cluster's storage fails. */
 import type { Entry, ServiceError } from "@distkv/core"
+import { describeThrown } from "@distkv/core/internal"
 import { Cause, Effect, Schema } from "effect"
 import { PersistenceError } from "effect/cluster/ClusterError"
+import { SerializationError, SqlError } from "effect/sql/SqlError"
 import { isUnstorable, shorten } from "../internal/Refusals.ts"
 
-/** The storage refused a call, and changed nothing. It is the `cause` of a `PersistenceError`, or a defect. */
+/** The storage refused a call, and changed nothing. It is among the causes of a `PersistenceError`, or a defect. */
 export class ClusterRefused extends Schema.TaggedError<ClusterRefused>()("ClusterRefused", {
   reason: Schema.Literals(["ShardLost", "Conflict", "GuardFailed", "NoTransaction", "NoMachineId", "Unreadable"]),
   message: Schema.String
@@ -13,6 +15,15 @@ export class ClusterRefused extends Schema.TaggedError<ClusterRefused>()("Cluste
 /** Makes an effect a call of the storage. Tracing is off, since Effect polls. */
 export const storageCall = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A, PersistenceError> =>
   effect.pipe(Effect.mapError((cause) => new PersistenceError({ cause })), Effect.withTracerEnabled(false))
+
+/**
+ * Gives a failed commit the form of a SQL database's conflict. For an entity with `disableFatalDefects`, Effect runs the
+ * handler again only after such a failure, and would store any other as the request's final reply.
+ */
+export const markRetryable = ({ cause }: PersistenceError): PersistenceError => {
+  const reason = new SerializationError({ cause, message: describeThrown(cause), operation: "commit" })
+  return new PersistenceError({ cause: new SqlError({ reason }) })
+}
 
 type MessageError = ServiceError | ClusterRefused | Cause.TimeoutError
 

@@ -1,8 +1,9 @@
 /** A transaction collects writes in the fiber's context, and commits them as one txn when its effect succeeds. */
 import type { Guard, Op, Txn } from "@distkv/core"
 import { Context, Effect } from "effect"
+import type { PersistenceError } from "effect/cluster/ClusterError"
 import type { Batch } from "./Commit.ts"
-import { ClusterRefused } from "./Failures.ts"
+import { ClusterRefused, markRetryable } from "./Failures.ts"
 import type { Records } from "./Records.ts"
 import type { Step } from "./RequestState.ts"
 
@@ -34,7 +35,7 @@ export const collectedId = (transaction: Transaction | null, key: string): strin
 
 /** A nested transaction passes its writes to the outer one. Effect requires a failed commit to be a defect. */
 export const withTransaction =
-  <X>(records: Records, commit: (batch: Batch) => Effect.Effect<unknown, X>) =>
+  (records: Records, commit: (batch: Batch) => Effect.Effect<unknown, PersistenceError>) =>
   <A, E, R>(effect: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
     useTransaction(records, (outer) => {
       const own: Transaction = { records, outer, steps: [], guards: [], ops: [], requests: new Map(), isOpen: true }
@@ -42,7 +43,7 @@ export const withTransaction =
         Effect.ensuring(Effect.sync(() => own.isOpen = false)),
         Effect.tap(() => {
           const target = innermostOpen(outer)
-          if (target === null) return Effect.orDie(commit(own))
+          if (target === null) return Effect.orDie(Effect.mapError(commit(own), markRetryable))
           for (const step of own.steps) target.steps.push(step)
           for (const guard of own.guards) target.guards.push(guard)
           for (const op of own.ops) target.ops.push(op)

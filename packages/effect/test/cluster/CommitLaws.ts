@@ -22,8 +22,9 @@ import {
 
 const refused = <A, E>(reason: DistKvCluster.ClusterRefused["reason"], effect: Effect.Effect<A, E>) =>
   Effect.map(Effect.flip(Effect.sandbox(effect)), (cause) => {
-    const error = Cause.squash(cause) as Error
-    assert.propertyVal(error.cause ?? error, "reason", reason)
+    let error = Cause.squash(cause) as Error
+    while (error.cause !== undefined) error = error.cause as Error
+    assert.propertyVal(error, "reason", reason)
   })
 
 export const commitLaws = (store: Store): void => {

@@ -17,8 +17,8 @@ export const storageCall = <A, E>(effect: Effect.Effect<A, E>): Effect.Effect<A,
   effect.pipe(Effect.mapError((cause) => new PersistenceError({ cause })), Effect.withTracerEnabled(false))
 
 /**
- * Gives a failed commit the form of a SQL database's conflict. For an entity with `disableFatalDefects`, Effect runs the
- * handler again only after such a failure, and would store any other as the request's final reply.
+ * Gives a failed commit the form of a SQL database's conflict. For an entity with `disableFatalDefects`, Effect runs
+ * the handler again only after such a failure, and would store any other as the request's final reply.
  */
 export const markRetryable = ({ cause }: PersistenceError): PersistenceError => {
   const reason = new SerializationError({ cause, message: describeThrown(cause), operation: "commit" })

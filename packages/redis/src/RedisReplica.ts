@@ -75,12 +75,11 @@ export const startReplica = Effect.fnUntraced(function*(
   const replayer = new Replayer(kv, options.run, maxMemory)
   const describeReplica = () => ({ isLoading: replayer.isLoading, defaultMaxMemory: maxMemory.ownDefault })
   const redisClock = new RedisClock({ ...options, now, describeReplica })
-  const storesReplies = (): boolean => options.readLevel() >= 2
   const room = new DiskRoom(kv, options.findHistorySpace, now)
   const isAvailable = (): boolean => succession.isAvailable && !options.stop.expectsClose()
   const health = new HealthReports({ ...options, kv, fork, now, isAvailable })
   const common = { ...options, claims: new Claims(options.channels), health }
-  const parts = { ...common, kv, nodeId, now, storesReplies, replayer, clock: redisClock, room, maxMemory }
+  const parts = { ...common, kv, nodeId, now, replayer, clock: redisClock, room, maxMemory }
   const succession: Succession = new Succession(parts, forwarder, fork)
   const foreignKeys = new ForeignKeys(kv, now)
   const [readTime, readOwner] = [() => redisClock.read(), () => forwarder.owner]
@@ -109,8 +108,8 @@ export const startReplica = Effect.fnUntraced(function*(
       commands: forwarder.answered,
       unknownCommands: [...replayer.stats?.unknownCommands ?? []],
       keys: replayer.stats?.keys ?? null,
-      usedMemory: replayer.stats && maxMemory.countUsed(replayer.stats),
-      maxMemory: maxMemory.limit.maxMemory,
+      usedMemory: replayer.stats?.usedMemory ?? null,
+      maxMemory: maxMemory.limit,
       findings: reports.findings,
       counters: selectCounters(replayer.stats)
     })

@@ -212,7 +212,6 @@ const RedisJson = Schema.Struct({
   connections: Schema.Int,
   commands: Schema.Int,
   unknownCommands: Schema.Array(Schema.String),
-  /** Version 0.5.0 lacks these two. */
   findings: Schema.optionalKey(Schema.Array(Schema.Struct({
     kind: Schema.String,
     severity: Schema.Literals(["critical", "warning", "info"]),

@@ -79,10 +79,10 @@ const inspect = (describe: (entry: Entry, client: Client) => Reply): Handler => 
   return entry === undefined ? null : describe(entry, client)
 }
 
-const measureKey = (entry: Entry, { server }: Client): number => {
+const measureKey = (entry: Entry): number => {
   const usage = new Usage()
   usage.count(entry, 1)
-  return usage[server.memory.limit.counted]
+  return usage.bytes
 }
 
 export const keyCommands: Definitions = {

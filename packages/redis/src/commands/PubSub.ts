@@ -11,7 +11,6 @@ const confirm = (client: Client, action: string, kind: SubscriptionKind, name: B
 
 const subscribe = (action: string, kind: SubscriptionKind): Handler => (client, names) => {
   const { server } = client
-  if (kind === "shardChannels") server.requireLevel2("Shard channels")
   return server.subscriptions[kind].findRefusal(client, names) ?? several(names.map((name) => {
     server.subscriptions.change(client, kind, name, true)
     if (kind !== "shardChannels") server.notifications.noteSubscription(name)

@@ -23,7 +23,7 @@ import type { ClientSocket, ConnectionHost } from "./ConnectionHost.ts"
 import * as Limits from "./Limits.ts"
 import { isNamed, type Permit, splitLogin } from "./Login.ts"
 import { Patience, patienceMs } from "./Patience.ts"
-import { type OwnerLoss, RemoteClient } from "./RemoteClient.ts"
+import { RemoteClient } from "./RemoteClient.ts"
 
 /** Why requests find no owner. */
 export interface Outage {
@@ -144,8 +144,9 @@ export class Connection {
     else this.#readRequests()
   }
 
-  loseOwner(loss: OwnerLoss): void {
-    if (this.#patience.input === "givenUp" || !this.remote.loseOwner(loss)) this.#close()
+  /** After an orderly loss, no unanswered request has had an effect. */
+  loseOwner(isOrderly: boolean): void {
+    if (this.#patience.input === "givenUp" || !this.remote.loseOwner(isOrderly)) this.#close()
   }
 
   /** If it is a subscriber, it gets its replies but no more messages, and is then closed. */

@@ -14,8 +14,7 @@ import type { Channels } from "../forwarding/Channels.ts"
 /**
  * After its stop signal, a replica is `draining` while it has clients, and otherwise `unconnected`: its service may
  * connect for each request. A command that outlives SIGTERM or SIGINT by a minute is `overdue`. One that outlives
- * another signal is serving again, since SIGQUIT only asks Java for a thread dump. Versions up to 0.6.0 know only the
- * first two phases, and announce 0 without clients.
+ * another signal is serving again, since SIGQUIT only asks Java for a thread dump.
  */
 const Phase = { serving: 1, draining: 2, unconnected: 3, closing: 4, overdue: 5 } as const
 

@@ -7,7 +7,14 @@
 import { Effect, Latch } from "effect"
 import type { Channel, Channels } from "../forwarding/Channels.ts"
 import { DeliveredMessages } from "../forwarding/DeliveredMessages.ts"
-import type { Registration, Text, ToOwner, ToReplica, Welcome } from "../forwarding/Messages.ts"
+import {
+  announced,
+  type Registration,
+  type Text,
+  type ToOwner,
+  type ToReplica,
+  type Welcome
+} from "../forwarding/Messages.ts"
 import { decodeAnswers, encodePacket } from "../forwarding/Packets.ts"
 import { ClientBuffers } from "./ClientBuffers.ts"
 import { measureOutput, type Piece, shareMessage } from "./ClientOutput.ts"
@@ -221,9 +228,9 @@ export class Forwarder {
   }
 
   #join(channel: Channel, welcome: Welcome): void {
-    const { clusterId, isGathering = false, storesReplies = false } = welcome
+    const { clusterId, isGathering = false } = welcome
     const { gapAtCrash, roster } = this.#subscribers
-    const gap = this.#subscribers.takeWelcome(welcome)
+    const gap = this.#subscribers.findGap(welcome)
     this.#closeSubscribers(gap)
     if (isGathering && roster !== null) channel.send(encodePacket([roster]))
     if (this.#run?.clusterId !== clusterId) this.#run = null
@@ -233,16 +240,16 @@ export class Forwarder {
       clusterId,
       isRegistered: false
     }
-    if (!isRegistered || !storesReplies) {
+    if (!isRegistered) {
       for (const connection of this.#connections.values()) {
         connection.loseReplies()
       }
     }
-    this.#current = new OwnerChannel(channel, welcome, () => this.#hasMessages.openUnsafe())
-    this.#current.takesRequests = isRegistered || !storesReplies
+    this.#current = new OwnerChannel(channel, () => this.#hasMessages.openUnsafe())
+    this.#current.takesRequests = isRegistered
     this.awaitsWelcome = false
     const { budget: { clientBytes }, outageTimeoutMs } = this.#host
-    const offers = { takesPublished: true, takesBinary: true, holdsReplies: true, delivered: this.#delivered.list() }
+    const offers = { ...announced.hello, delivered: this.#delivered.list() }
     const keepsSubscribers = gap === null && gapAtCrash === null
     this.post({ _tag: "Hello", run, isRegistered, outageTimeoutMs, clientBytes, keepsSubscribers, ...offers })
     for (const connection of this.#connections.values()) connection.joinOwner()
@@ -261,9 +268,8 @@ export class Forwarder {
 
   #loseOwner(isOrderly: boolean): void {
     if (this.#current === null) return
-    const loss = { isOrderly, gaveIds: this.#current.welcome.givesIds === true }
     this.#current = null
-    for (const connection of this.#connections.values()) connection.loseOwner(loss)
+    for (const connection of this.#connections.values()) connection.loseOwner(isOrderly)
     if (!isOrderly) this.#closeSubscribers(this.#subscribers.gapAtCrash)
   }
 

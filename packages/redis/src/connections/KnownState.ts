@@ -14,8 +14,6 @@ const measureAll = (requests: ReadonlyArray<Request>): number =>
 const isQueued = (request: Request): boolean => findCommand(request)?.flags.includes("notQueued") !== true
 
 export class KnownState {
-  /** False while only an owner of 0.5.0 knows the state. */
-  isKnown = true
   /** The size of the requests of an open `MULTI`. */
   bytes = 0
   #rest: ClientState = {}
@@ -34,7 +32,6 @@ export class KnownState {
   }
 
   replace({ channels, patterns, shardChannels, transaction, ...rest }: ClientState): void {
-    this.isKnown = true
     this.#rest = rest
     this.#subscribed = {
       channels: new Set(channels),
@@ -48,7 +45,6 @@ export class KnownState {
   /** `answered` are the requests whose replies have come with the change. */
   update({ partial, state }: StateChange, answered: ReadonlyArray<RawRequest>): void {
     if (partial !== undefined) this.#updateParts(partial, answered)
-    else if (state === null) this.isKnown = false
     else if (state !== undefined) this.replace(state)
   }
 

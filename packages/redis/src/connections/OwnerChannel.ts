@@ -3,7 +3,7 @@
  */
 import { isPlainRead } from "../commands/Table.ts"
 import type { Channel } from "../forwarding/Channels.ts"
-import type { Output, Text, ToOwner, Welcome } from "../forwarding/Messages.ts"
+import type { Output, Text, ToOwner } from "../forwarding/Messages.ts"
 import { encodePacket } from "../forwarding/Packets.ts"
 import { outline } from "../protocol/RawRequest.ts"
 import { confirmBytes } from "./Limits.ts"
@@ -12,7 +12,6 @@ const isRead = (message: ToOwner<Text>): boolean => message._tag === "Request" &
 
 export class OwnerChannel {
   readonly channel: Channel
-  readonly welcome: Welcome
   /** False while the owner registers this replica's run. */
   takesRequests = false
   readonly #onDue: () => void
@@ -23,9 +22,8 @@ export class OwnerChannel {
   #term: number | null = null
 
   /** `onDue` asks for a call of `sendPacket`. */
-  constructor(channel: Channel, welcome: Welcome, onDue: () => void) {
+  constructor(channel: Channel, onDue: () => void) {
     this.channel = channel
-    this.welcome = welcome
     this.#onDue = onDue
   }
 
@@ -52,6 +50,6 @@ export class OwnerChannel {
     outputs.bytes = 0
     if (term !== this.#term) messages.push({ _tag: "Term", term: this.#term = term })
     if (messages.some(isRead)) messages.unshift({ _tag: "Reads" })
-    this.channel.send(encodePacket(messages, this.welcome.takesBinary))
+    this.channel.send(encodePacket(messages))
   }
 }

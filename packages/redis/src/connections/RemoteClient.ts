@@ -3,7 +3,7 @@
  * to one owner after another (`docs/internals/decisions/0032-replies-are-stored-with-writes.md`).
  */
 import { mayWrite, waitsToPop } from "../commands/Table.ts"
-import type { Output, Text, ToOwner } from "../forwarding/Messages.ts"
+import { announced, type Output, type Text, type ToOwner } from "../forwarding/Messages.ts"
 import { outline, type RawRequest, releaseRequest } from "../protocol/RawRequest.ts"
 import type { ClientState } from "../state/ClientState.ts"
 import { KnownState, measureRequest } from "./KnownState.ts"
@@ -14,14 +14,6 @@ export interface OwnerLink {
   readonly post: (message: ToOwner<Text>) => void
   /** False without an owner, and while it registers this replica's run. */
   readonly takesRequests: () => boolean
-}
-
-/** How the channel to an owner has ended. */
-export interface OwnerLoss {
-  /** No unanswered request has had an effect. */
-  readonly isOrderly: boolean
-  /** That owner gave ids to messages. */
-  readonly gaveIds: boolean
 }
 
 /** A prefix, and the queue's name in base64. Under other prefixes, too many ordinary names look like that. */
@@ -39,7 +31,7 @@ export class RemoteClient {
   readonly #link: OwnerLink
   readonly #unanswered: Array<RawRequest> = []
   /** The numbers of the last request that this owner has got, and of those that `Open` names. */
-  readonly #last = { sent: 0, answered: 0, inDoubt: 0, withoutIds: 0 }
+  readonly #last = { sent: 0, answered: 0, inDoubt: 0 }
   #isOpen = false
   #end: { hasLeft: boolean; isSent: boolean } | null = null
   /** The owners that have failed with the oldest unanswered request. */
@@ -134,15 +126,14 @@ export class RemoteClient {
   }
 
   /** Returns whether the connection can go on. Without a `Goodbye`, the requests that were sent may have run. */
-  loseOwner({ gaveIds, isOrderly }: OwnerLoss): boolean {
+  loseOwner(isOrderly: boolean): boolean {
     const last = this.#last
     if (!isOrderly) {
       if (last.sent > last.answered && ++this.#losses >= maxLosses) return false
       last.inDoubt = Math.max(last.inDoubt, last.sent)
-      if (!gaveIds) last.withoutIds = Math.max(last.withoutIds, last.sent)
     }
     last.sent = last.answered
-    return this.state.isKnown
+    return true
   }
 
   /** `hasLeft` says that the client's input has ended. */
@@ -154,8 +145,8 @@ export class RemoteClient {
   }
 
   #open(): void {
-    const { answered, inDoubt, withoutIds } = this.#last
-    const numbers = this.hasBegun && { answered, inDoubt, withoutIds, hasGap: this.hasGap }
+    const { answered, inDoubt } = this.#last
+    const numbers = this.hasBegun && { answered, inDoubt, hasGap: this.hasGap, ...announced.open }
     this.#isOpen = true
     this.#link.post({ _tag: "Open", id: this.#id, state: this.state.read(), ...numbers })
   }

@@ -5,12 +5,11 @@ const mayHaveMissed = "it is a subscriber, and may have missed messages"
 const byOption =
   `${mayHaveMissed} when this replica lost the owner of the keys. To keep subscribers connected through ` +
   "a crash, set redis.closeSubscribers to false (DISTKV_REDIS_CLOSE_SUBSCRIBERS=false)"
-const byOlderOwner = `${mayHaveMissed} when this replica lost an owner that runs an older version`
-const byOlderSuccessor = `${mayHaveMissed} before it reached the new owner, which runs an older version`
+const beforeRoster = `${mayHaveMissed} when this replica lost an owner that had not yet listed it`
 export const leftBehind: string = `${mayHaveMissed} while the others went on without this replica`
 
 export class Subscribers {
-  /** That of the last owner that has served this replica. Null if it runs 0.6.0 or earlier. */
+  /** That of the last owner that has served this replica. */
   roster: Roster | null = null
   readonly #closeSubscribers: boolean | undefined
 
@@ -22,14 +21,11 @@ export class Subscribers {
   /** Why they are closed if the channel ends without a `Goodbye`, or null. */
   get gapAtCrash(): string | null {
     if (this.#closeSubscribers ?? this.roster?.closeSubscribers ?? true) return byOption
-    return this.roster === null ? byOlderOwner : null
+    return this.roster === null ? beforeRoster : null
   }
 
   /** Returns why they are closed now, or null. An owner that gathers may still send a `Gap`. */
-  takeWelcome({ givesIds = false, isGathering = false, isSeamless }: Welcome): string | null {
-    const lateGap = givesIds ? leftBehind : byOlderSuccessor
-    const gap = isSeamless ? null : isGathering ? this.gapAtCrash : lateGap
-    if (!givesIds) this.roster = null
-    return gap
+  findGap({ isGathering = false, isSeamless }: Welcome): string | null {
+    return isSeamless ? null : isGathering ? this.gapAtCrash : leftBehind
   }
 }

@@ -36,7 +36,7 @@ export const takeStateChange = (client: Client): StateChange => {
   client.subscriptionChanges = []
   if (!client.isSubscribed && open === undefined) return { state: saveRest(client) }
   const transaction = open && { queued: open.queued.length, refused: open.refused }
-  return { state: null, partial: { rest: saveRest(client), subscriptions, transaction } }
+  return { partial: { rest: saveRest(client), subscriptions, transaction } }
 }
 
 export const restoreClient = (server: ServerState, id: number, state: ClientState): Client => {

@@ -12,7 +12,7 @@ import type { RunChange, RunTable } from "../keyspace/RunTable.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import type { Room } from "../state/Capacity.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
-import type { ClusterFacts, EngineStats, KeyLimit, KeyTotals } from "../state/EngineOptions.ts"
+import type { EngineStats, KeyTotals } from "../state/EngineOptions.ts"
 
 /** The keys and scripts as they were at `startImage`, whatever has been executed or applied since. */
 export interface Image {
@@ -41,10 +41,8 @@ export interface Engine {
   /**
    * Executes a request of a connected client, and then the blocked requests that it has made ready. Returns false if it
    * blocks. Its reply then comes during a later `execute` or `tick`, and the client's next requests must wait for that.
-   *
-   * A request that `isMuted` may have published already, so it delivers no message unless it changes a key.
    */
-  execute(client: number, request: Request, now: number, isMuted?: boolean): boolean
+  execute(client: number, request: Request, now: number): boolean
   /**
    * Answers a request while the effects that were taken last are being committed, if it only reads, and none of their
    * keys. Otherwise it returns false, and nothing has happened. Call it only if `mayReadEarly`.
@@ -60,9 +58,9 @@ export interface Engine {
   /** When `tick` next has work. That may be in the past, or `Infinity`. */
   nextTickAt(): number
   diskLimit: DiskLimit | null
-  setCluster(facts: ClusterFacts): void
+  setVoters(voters: number): void
   /** Without a limit, the earlier one stays. */
-  limitKeys(limit: KeyLimit | undefined, room: Room): void
+  limitKeys(maxMemory: number | undefined, room: Room): void
 
   stateOf(client: number): ClientState
   /** A short form of its state, for one who has seen all earlier ones and all requests. */

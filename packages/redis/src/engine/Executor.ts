@@ -11,14 +11,7 @@ import type { Client } from "../state/Client.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
 import { Wait } from "../state/Command.ts"
 import { describeFlush } from "../state/describeFlush.ts"
-import type {
-  ClusterFacts,
-  EngineHost,
-  EngineOptions,
-  EngineStats,
-  KeyLimit,
-  KeyTotals
-} from "../state/EngineOptions.ts"
+import type { EngineHost, EngineOptions, EngineStats, KeyTotals } from "../state/EngineOptions.ts"
 import { ServerState } from "../state/ServerState.ts"
 import { restoreClient, saveClient, takeStateChange } from "./ClientTransfer.ts"
 import { dispatch } from "./Dispatch.ts"
@@ -76,14 +69,14 @@ class Executor implements Engine {
     return this.server.keyspace.runs
   }
 
-  limitKeys(limit: KeyLimit | undefined, room: Room): void {
+  limitKeys(maxMemory: number | undefined, room: Room): void {
     const { memory } = this.server
-    memory.limit = limit ?? memory.limit
+    memory.maxMemory = maxMemory ?? memory.maxMemory
     memory.takeRoom(room)
   }
 
-  setCluster(facts: ClusterFacts): void {
-    this.server.cluster = facts
+  setVoters(voters: number): void {
+    this.server.voters = voters
   }
 
   changeRuns(change: RunChange): void {
@@ -111,13 +104,13 @@ class Executor implements Engine {
     server.clients.delete(id)
   }
 
-  execute(id: number, given: Request, now: number, isMuted: boolean = false): boolean {
+  execute(id: number, given: Request, now: number): boolean {
     const { server } = this
     const client = this.findClient(id)
     const { resumed } = client
     const request = resumed?.request ?? given
     server.keyspace.now = now
-    const result = this.runAsUnit(client, () => dispatch(client, request, this.diskLimit !== null), isMuted)
+    const result = this.runAsUnit(client, () => dispatch(client, request, this.diskLimit !== null))
     client.resumed = undefined
     if (resumed !== undefined || result instanceof Wait) server.changedClients.add(id)
     if (result instanceof Wait) {
@@ -238,11 +231,7 @@ class Executor implements Engine {
   }
 
   /** Encodes the reply of `run`. If that exceeds a limit, its changes and messages are discarded. */
-  private runAsUnit(
-    client: Client,
-    run: () => Reply | Wait | undefined,
-    isMuted: boolean = false
-  ): Bytes | Wait | undefined {
+  private runAsUnit(client: Client, run: () => Reply | Wait | undefined): Bytes | Wait | undefined {
     const { db, protocol, server: { activity, keyspace, subscriptions, timeLimit } } = client
     timeLimit.restart()
     keyspace.uncommitted.beginRequest()
@@ -270,11 +259,7 @@ class Executor implements Engine {
     const deliveries = subscriptions.takeDeliveries()
     if (deliveries.length === 0) return output
     const isPublish = client.lastCommand === "publish" || client.lastCommand === "spublish"
-    for (const one of deliveries) {
-      const isOfChange = one.isEvent || this.hasWritten
-      if (isOfChange || !isMuted) this.host.push(one.client.id, one.bytes, isOfChange)
-    }
-    if (isMuted && !this.hasWritten) return isPublish ? encodeReply(0, protocol) : output
+    for (const one of deliveries) this.host.push(one.client.id, one.bytes, one.isEvent || this.hasWritten)
     // If it ran again, a script or transaction might change a key, and so deliver its messages twice.
     this.hasWritten ||= !isPublish && !this.isDiskFull && deliveries.some(({ isEvent }) => !isEvent)
     return output

@@ -2,7 +2,7 @@
 import { waitsToPop } from "../commands/Table.ts"
 import { sharedMessageBytes } from "../connections/Limits.ts"
 import type { Engine } from "../engine/Engine.ts"
-import { type Hello, isSubscribed, type Open, type Output, type ToOwner } from "../forwarding/Messages.ts"
+import { isSubscribed, type Open, type Output, type ToOwner } from "../forwarding/Messages.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
 import { largestBudget } from "../protocol/MemoryBudget.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
@@ -52,10 +52,6 @@ export class Clients implements Omit<EngineHost, "log"> {
     return this.#ready.size + this.#heldBack.size > 0 || !this.outbox.isEmpty
   }
 
-  takesBinary(channel: number): boolean {
-    return this.#replicas.get(channel)?.hello?.takesBinary === true
-  }
-
   takesRequests(channel: number, id: number): boolean {
     const client = this.#byId.get(id)
     return client?.replica.channel === channel && client.input === "open"
@@ -70,7 +66,7 @@ export class Clients implements Omit<EngineHost, "log"> {
 
   take(channel: number, message: Exclude<ToOwner, { _tag: "Reads" | "Resign" | "Term" }>, now: number): void {
     if (message._tag === "Hello") {
-      this.#addReplica(channel, message)
+      this.#replicas.set(channel, new ServedReplica(channel, message, this.#clientBytes))
       return this.runs.greet(channel, message)
     }
     if (message._tag === "Confirm") {
@@ -78,7 +74,7 @@ export class Clients implements Omit<EngineHost, "log"> {
       return this.runs.confirm(channel, message)
     }
     if (message._tag === "Leave") return this.runs.leave(channel)
-    if (message._tag === "Open") return this.runs.isRefused(channel) ? undefined : this.#open(channel, message, now)
+    if (message._tag === "Open") return this.#open(channel, message, now)
     if (message._tag === "Close") this.runs.close(channel, message.id)
     const client = this.#byId.get(message.id)
     if (client?.replica.channel !== channel) return
@@ -108,7 +104,7 @@ export class Clients implements Omit<EngineHost, "log"> {
       this.#running = client
       client.congested = undefined
       client.awaitsReply = true
-      if (!this.#engine().execute(client.id, request, now(), client.isMuted)) this.#schedule(client)
+      if (!this.#engine().execute(client.id, request, now())) this.#schedule(client)
       this.#removeClosed()
       if (!goesOn(request, client.replica.channel)) return
     }
@@ -138,7 +134,7 @@ export class Clients implements Omit<EngineHost, "log"> {
     this.outbox.add(client, isIndependent)
     client.awaitsReply = false
     client.answered++
-    client.replies?.add(bytes, writer)
+    client.replies.add(bytes, writer)
     this.#write(client, bytes)
     this.#schedule(client)
   }
@@ -150,7 +146,6 @@ export class Clients implements Omit<EngineHost, "log"> {
     if (client.close === "now" || client.unread.bytes >= backlog.maxUnreadBytes) return this.#close(client, "now")
     if (!isOfChange && !this.#running!.publishesTo(client.replica)) return
     this.outbox.add(client)
-    if (published === undefined) return this.#write(client, bytes, "message")
     const isNew = published.add(bytes, client.text.length, client.published ??= [])
     this.#countOutput(client, bytes.length, isNew || bytes.length < sharedMessageBytes ? "message" : "sharedMessage")
     if (backlog.isCongested && this.#running !== undefined) this.#running.congested = backlog
@@ -175,34 +170,29 @@ export class Clients implements Omit<EngineHost, "log"> {
   }
 
   /**
-   * Disconnects all clients, and returns their states for each channel. It leaves out those that a replica knows
-   * better: the states that a retracted batch has changed, and those of clients whose greeting may have gone on (I213).
+   * Disconnects all clients, and returns their states for each channel. It leaves out the states that a retracted
+   * batch has changed, which a replica knows better.
    */
   dismiss(retractsBatch: boolean): Map<number, Array<readonly [id: number, state: ClientState]>> {
     this.runs.clear()
     this.outbox.clear()
     return new Map(Array.from(this.#replicas.values(), ({ channel, clients }) => {
       const valid = [...clients].filter((client) => !(retractsBatch && this.#changed.has(client)))
-      const answered = valid.filter(({ replies }) => replies?.answered !== 0)
-      const states = answered.map(({ id }) => [id, this.#engine().stateOf(id)] as const)
+      const states = valid.map(({ id }) => [id, this.#engine().stateOf(id)] as const)
       this.dropChannel(channel)
       return [channel, states]
     }))
   }
 
-  #addReplica(channel: number, hello?: Hello): ServedReplica {
-    const replica = new ServedReplica(channel, hello, this.#clientBytes)
-    this.#replicas.set(channel, replica)
-    return replica
-  }
-
   #open(channel: number, open: Open, now: number): void {
+    const replica = this.#replicas.get(channel)
+    // Without a `Hello`, the owner could store no replies of this client.
+    if (replica === undefined || this.runs.isRefused(channel)) return
     const { answered = 0, id, state: known } = open
     const { replies, stored } = this.runs.open(channel, id, answered)
     const state = stored === undefined ? known : resumeState(known, stored)
-    const replica = this.#replicas.get(channel) ?? this.#addReplica(channel)
     const client = new ServedClient(replica, open, replies)
-    client.hasGap ||= stored !== undefined && isSubscribed(state) && replica.hello?.keepsSubscribers !== true
+    client.hasGap ||= stored !== undefined && isSubscribed(state) && !replica.hello.keepsSubscribers
     this.#byId.set(id, client)
     replica.clients.add(client)
     this.#engine().connect(id, state, now)
@@ -237,10 +227,10 @@ export class Clients implements Omit<EngineHost, "log"> {
     else if (client.unread.bytes < client.replica.backlog.maxUnreadBytes) this.#ready.add(client)
   }
 
-  #write(client: ServedClient, bytes: Bytes, kind: OutputKind = "reply"): void {
+  #write(client: ServedClient, bytes: Bytes): void {
     if (client.close === "now") return
     client.text += bytes
-    this.#countOutput(client, bytes.length, kind)
+    this.#countOutput(client, bytes.length, "reply")
   }
 
   #countOutput(client: ServedClient, bytes: number, kind: OutputKind): void {

@@ -41,25 +41,21 @@ const takePackets = (fields: SharedFields): Answers["packets"] => {
 
 const putConditions = (
   fields: SharedFields,
-  { diskLimit, keyLimit, storesReplies, time, voters }: Conditions
+  { diskLimit, maxMemory, time, voters }: Conditions
 ): void => {
   fields.put(time)
-  fields.put(+storesReplies)
   fields.put(voters)
   fields.put(diskLimit?.bytes ?? absent)
-  fields.put(keyLimit?.maxMemory ?? absent)
-  fields.put(+(keyLimit?.counted === "bytes"))
+  fields.put(maxMemory ?? absent)
 }
 
 const takeConditions = (fields: SharedFields): Conditions => {
   const time = fields.take()
-  const storesReplies = fields.take() === 1
   const voters = fields.takeInteger()
   const bytes = fields.take()
-  const maxMemory = fields.take()
-  const counted = fields.take() === 1 ? "bytes" : "unpackedBytes"
-  const keyLimit = maxMemory === absent ? undefined : { maxMemory, counted } as const
-  return { diskLimit: bytes === absent ? null : { bytes }, keyLimit, time, storesReplies, voters }
+  const limit = fields.take()
+  const maxMemory = limit === absent ? undefined : limit
+  return { diskLimit: bytes === absent ? null : { bytes }, maxMemory, time, voters }
 }
 
 const putAnswers = (fields: SharedFields, { packets, readers }: Answers): void => {
@@ -84,7 +80,6 @@ const takeReaders = (fields: SharedFields): Answers["readers"] => {
 const putStats = (fields: SharedFields, stats: RunnerStats): void => {
   fields.put(stats.keys)
   fields.put(stats.usedMemory)
-  fields.put(stats.unpackedMemory)
   fields.put(stats.imageBytes)
   fields.put(stats.clients)
   fields.put(stats.blockedClients)
@@ -103,7 +98,6 @@ const putStats = (fields: SharedFields, stats: RunnerStats): void => {
 const takeStats = (fields: SharedFields): RunnerStats => ({
   keys: fields.take(),
   usedMemory: fields.take(),
-  unpackedMemory: fields.take(),
   imageBytes: fields.take(),
   clients: fields.take(),
   blockedClients: fields.take(),

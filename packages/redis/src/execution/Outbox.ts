@@ -32,10 +32,8 @@ const post = (outputs: Outputs, { replica: { channel } }: ServedClient, message:
 }
 
 /** A reference can only stand at the beginning of an output, so that must consist of this batch's replies. */
-const measureSaving = ({ published, replica, replies, text }: ServedClient): number =>
-  replica.hello?.holdsReplies === true && published === undefined && text.length === replies?.batchBytes
-    ? replies.excessBytes
-    : 0
+const measureSaving = ({ published, replies, text }: ServedClient): number =>
+  published === undefined && text.length === replies.batchBytes ? replies.excessBytes : 0
 
 export class Outbox {
   /** The size of the output since it was last taken. */
@@ -77,7 +75,7 @@ export class Outbox {
     const early: Outputs = new Map()
     for (const client of this.#withOutput) {
       if (this.#awaitingCommit.has(client)) continue
-      if (client.replies?.endBatch(false) !== undefined) {
+      if (client.replies.endBatch(false) !== undefined) {
         throw new Error("The reply to a write must wait for its commit")
       }
       post(early, client, this.#takeOutput(client, undefined, true))
@@ -96,14 +94,14 @@ export class Outbox {
     for (const client of this.#withOutput) {
       const { channel, published } = client.replica
       const state = states.get(client)
-      const written = client.replies?.endBatch(state !== undefined)
+      const written = client.replies.endBatch(state !== undefined)
       if (written !== undefined && holders?.has(client) === true) {
         const { text } = written.replies.at(-1)!
         const reference = this.#runs.storeReference(channel, written)
         post(holds, client, { _tag: "Hold", id: client.id, reference, texts: [text] })
         client.text = reference + client.text.slice(text.length)
       } else if (written !== undefined) this.#runs.store(channel, written)
-      if (published?.hasAny === true) post(outputs, client, published.take((id) => this.#runs.mayBeRepeated(id)))
+      if (published.hasAny) post(outputs, client, published.take((id) => this.#runs.mayBeRepeated(id)))
       post(outputs, client, this.#takeOutput(client, state, undefined))
       this.postpone(client)
     }
@@ -132,7 +130,7 @@ export class Outbox {
     const { answered, close, id, published, replica, replies, text, unread } = client
     const hasGap = client.hasGap || undefined
     replica.backlog.noteOutput(unread, isEarly === true)
-    if (replies !== undefined) this.#runs.noteOutput(replica.channel, replies, isEarly === true)
+    this.#runs.noteOutput(replica.channel, replies, isEarly === true)
     client.text = ""
     client.published = undefined
     client.answered = 0

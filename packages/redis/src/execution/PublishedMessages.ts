@@ -8,15 +8,14 @@ const leastIdsToSearch = 64
 
 export class PublishedMessages {
   readonly #texts: Array<Bytes> = []
-  /** A copy of the replica's record as of the last batch, if it keeps one. */
-  readonly #delivered: DeliveredMessages | undefined
+  /** A copy of the replica's record as of the last batch. */
+  readonly #delivered = new DeliveredMessages()
   /** The last id of each connection that has published in this batch. */
   readonly #ids = new Map<number, MessageId>()
   #idsToSearch = leastIdsToSearch
 
-  constructor(delivered: ReadonlyArray<MessageId> | undefined) {
-    this.#delivered = delivered && new DeliveredMessages()
-    this.#delivered?.update(delivered)
+  constructor(delivered: ReadonlyArray<MessageId>) {
+    this.#delivered.update(delivered)
   }
 
   get hasAny(): boolean {
@@ -25,7 +24,6 @@ export class PublishedMessages {
 
   /** Returns false if the replica may have got the messages of this request before. Otherwise one must be added. */
   admit(id: MessageId, isRepeated: boolean): boolean {
-    if (this.#delivered === undefined) return !isRepeated
     if (isRepeated && this.#delivered.has(id)) return false
     this.#ids.set(id[1], id)
     return true
@@ -54,7 +52,7 @@ export class PublishedMessages {
 
   #takeIds(mayBeRepeated: (id: MessageId) => boolean): Array<MessageId> | undefined {
     const delivered = this.#delivered
-    if (delivered === undefined || this.#ids.size === 0) return undefined
+    if (this.#ids.size === 0) return undefined
     const added = [...this.#ids.values()]
     this.#ids.clear()
     delivered.update(added)

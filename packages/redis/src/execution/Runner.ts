@@ -10,7 +10,7 @@ import type { Inspection, InspectionRequest } from "../inspection/Inspector.ts"
 import { InvalidEffects } from "../keyspace/EffectCodec.ts"
 import { MiB } from "../protocol/Limits.ts"
 import { ampleRoom, type Capacity, type Room } from "../state/Capacity.ts"
-import type { EngineHost, EngineOptions, EngineStats, KeyLimit, KeyTotals } from "../state/EngineOptions.ts"
+import type { EngineHost, EngineOptions, EngineStats, KeyTotals } from "../state/EngineOptions.ts"
 import { Clients } from "./Clients.ts"
 import { Inbox, type Input } from "./Inbox.ts"
 import type { Outputs } from "./Outbox.ts"
@@ -37,10 +37,8 @@ export interface Conditions {
   readonly diskLimit: DiskLimit | null
   /** Redis' time. */
   readonly time: number
-  /** True from level 2 of the cluster's features on. */
-  readonly storesReplies: boolean
   readonly voters: number
-  readonly keyLimit?: KeyLimit | undefined
+  readonly maxMemory?: number | undefined
 }
 
 export interface RunnerStats extends EngineStats, Pick<Room, "bytesPerMs"> {
@@ -147,7 +145,7 @@ export class Runner {
     }
   }
 
-  runBatch(inputs: ReadonlyArray<Input>, { diskLimit, keyLimit, storesReplies, time: now, voters }: Conditions): Batch {
+  runBatch(inputs: ReadonlyArray<Input>, { diskLimit, maxMemory, time: now, voters }: Conditions): Batch {
     const { elapsedMs, monotonicMs } = this.#options
     const engine = this.#engine
     const clients = this.#clients
@@ -157,9 +155,9 @@ export class Runner {
     clients.beginBatch(now)
     this.#inbox.take(inputs, now, { isCommitting: false })
     engine.diskLimit = diskLimit
-    engine.setCluster({ hasLevel2: storesReplies, voters })
-    engine.limitKeys(keyLimit, this.#findRoom())
-    if (storesReplies) clients.runs.register()
+    engine.setVoters(voters)
+    engine.limitKeys(maxMemory, this.#findRoom())
+    clients.runs.register()
     if (engine.nextTickAt() <= now) engine.tick(now)
     const end = monotonicMs() + batchMs
     clients.execute(readTime, (request, channel) => {
@@ -236,7 +234,7 @@ export class Runner {
   #encode(outputs: Outputs, readers: Iterable<number>): Answers {
     const packets: Array<Answers["packets"][number]> = []
     const terms: Array<Answers["readers"][number]> = []
-    outputs.forEach((all, channel) => packets.push([channel, encodePacket(all, this.#clients.takesBinary(channel))]))
+    outputs.forEach((all, channel) => packets.push([channel, encodePacket(all)]))
     for (const channel of readers) terms.push([channel, this.#inbox.termOf(channel)])
     return { packets, readers: terms }
   }

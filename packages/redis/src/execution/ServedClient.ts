@@ -10,19 +10,17 @@ import { type Unread, UnreadOutput } from "./UnreadOutput.ts"
 /** The clients behind one channel. */
 export class ServedReplica {
   readonly channel: number
-  /** Undefined if it runs 0.5.0. */
-  readonly hello: Hello | undefined
+  readonly hello: Hello
   readonly clients: Set<ServedClient> = new Set()
   readonly backlog: UnreadOutput
-  /** Undefined if the replica needs a copy of a message for each receiver. */
-  readonly published: PublishedMessages | undefined
+  readonly published: PublishedMessages
 
   /** `clientBytes` is the owner's memory for the input and output of clients. */
-  constructor(channel: number, hello: Hello | undefined, clientBytes: number) {
+  constructor(channel: number, hello: Hello, clientBytes: number) {
     this.channel = channel
     this.hello = hello
-    this.backlog = new UnreadOutput(clientBytes, hello?.clientBytes)
-    this.published = hello?.takesPublished === true ? new PublishedMessages(hello.delivered) : undefined
+    this.backlog = new UnreadOutput(clientBytes, hello.clientBytes)
+    this.published = new PublishedMessages(hello.delivered)
   }
 }
 
@@ -30,8 +28,7 @@ export class ServedClient {
   readonly id: number
   readonly replica: ServedReplica
   readonly requests: Array<Request> = []
-  /** Undefined if its replica runs 0.5.0. */
-  readonly replies: UnconfirmedReplies | undefined
+  readonly replies: UnconfirmedReplies
   /** So many of its next requests were answered from the journal. */
   stored = 0
   /** It has missed messages, so it gets no more. */
@@ -48,25 +45,18 @@ export class ServedClient {
   answered = 0
   close: Output["close"]
   readonly #inDoubt: number
-  readonly #withoutIds: number
 
-  constructor(replica: ServedReplica, open: Open, replies: UnconfirmedReplies | undefined) {
+  constructor(replica: ServedReplica, open: Open, replies: UnconfirmedReplies) {
     this.id = open.id
     this.replica = replica
     this.replies = replies
     this.hasGap = open.hasGap ?? false
     this.#inDoubt = open.inDoubt ?? 0
-    this.#withoutIds = open.withoutIds ?? this.#inDoubt
   }
 
   /** The number of its oldest unanswered request. */
   get requestNumber(): number {
-    return (this.replies?.answered ?? 0) + 1
-  }
-
-  /** Whether an earlier owner may have delivered that request's messages without an id. */
-  get isMuted(): boolean {
-    return this.requestNumber <= this.#withoutIds
+    return this.replies.answered + 1
   }
 
   /** Whether that request must wait until a replica has taken more of its output. */
@@ -78,7 +68,6 @@ export class ServedClient {
   publishesTo({ published }: ServedReplica): boolean {
     const { id, replica: { hello }, requestNumber } = this
     const isRepeated = requestNumber <= this.#inDoubt
-    if (published === undefined || hello === undefined) return !isRepeated
     return published.admit([hello.run, id, requestNumber], isRepeated)
   }
 }

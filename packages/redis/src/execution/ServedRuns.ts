@@ -3,7 +3,7 @@
  * stores their replies with their writes, finds those again, and removes what is not needed any more.
  *
  *     standing     meaning
- *     new          The replica has said `Hello` in this batch, or the cluster is below level 2.
+ *     new          The replica has said `Hello` in this batch.
  *     postponed    The disk has no room to register the run.
  *     registered   Its replies are stored.
  *     unknown      The journal has lost it, so nothing of its channel is executed.
@@ -85,7 +85,7 @@ export class ServedRuns {
     return this.#byChannel.get(channel)?.standing === "unknown"
   }
 
-  /** Call it before each batch's requests, from level 2 on. */
+  /** Call it before each batch's requests. */
   register(): void {
     this.#byChannel.forEach((run, channel) => {
       if (run.standing !== "new" && run.standing !== "postponed") return
@@ -105,10 +105,9 @@ export class ServedRuns {
     return outputs
   }
 
-  /** `stored` is set if the client has written after its request `answered`. A replica of 0.5.0 has no run. */
-  open(channel: number, id: number, answered: number): { replies?: UnconfirmedReplies; stored?: StoredClient } {
-    const run = this.#byChannel.get(channel)
-    if (run === undefined) return {}
+  /** `stored` is set if the client has written after its request `answered`. */
+  open(channel: number, id: number, answered: number): { replies: UnconfirmedReplies; stored?: StoredClient } {
+    const run = this.#byChannel.get(channel)!
     const replies = new UnconfirmedReplies(id, answered)
     run.clients.set(id, replies)
     const stored = this.#findStored(run, id)

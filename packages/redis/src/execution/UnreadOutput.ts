@@ -8,10 +8,9 @@
  *     what has not reached the replica  an eighth of the owner's `clientBytes`     All wait, and so do publishers.
  *     the output of the subscribers     the smaller `clientBytes` of the two       The largest is closed.
  *
- * All wait only briefly, because the replica then closes those who read nothing. A replica of 0.5.0 would not, and
- * confirms nothing. So for it, only the first and the last row apply, and every client counts as a subscriber.
+ * All wait only briefly, because the replica then closes those who read nothing.
  */
-import { confirmBytes, maxUnreadBytes, readStepBytes, unreadLimitOf } from "../connections/Limits.ts"
+import { confirmBytes, readStepBytes, unreadLimitOf } from "../connections/Limits.ts"
 import type { Confirm } from "../forwarding/Messages.ts"
 import { SentOutputs } from "./SentOutputs.ts"
 
@@ -39,32 +38,31 @@ export class UnreadOutput {
   /** With so much unread output, a client's requests wait, and a message closes it. */
   readonly maxUnreadBytes: number
   readonly #ownBytes: number
-  readonly #replicaBytes: number | undefined
+  readonly #replicaBytes: number
   readonly #weights = { replies: 0, subscribers: 0 }
   /** The size of the output that the replica has not got, in all and for each `Output`. */
   #travellingBytes = 0
   readonly #outputs = new SentOutputs<number>()
 
-  /** The two sizes are the `clientBytes` of this node and of the replica, if that has told it. */
-  constructor(ownBytes: number, replicaBytes: number | undefined) {
+  /** The two sizes are the `clientBytes` of this node and of the replica. */
+  constructor(ownBytes: number, replicaBytes: number) {
     this.#ownBytes = ownBytes
     this.#replicaBytes = replicaBytes
-    this.maxUnreadBytes = replicaBytes === undefined ? maxUnreadBytes : unreadLimitOf(replicaBytes)
+    this.maxUnreadBytes = unreadLimitOf(replicaBytes)
   }
 
   get isCongested(): boolean {
-    const limit = Math.max(this.#ownBytes / 8, confirmBytes)
-    return this.#replicaBytes !== undefined && this.#travellingBytes > limit
+    return this.#travellingBytes > Math.max(this.#ownBytes / 8, confirmBytes)
   }
 
   /** True while a subscriber has to be closed. */
   get isOverfull(): boolean {
-    return this.#weights.subscribers > Math.min(this.#ownBytes, this.#replicaBytes ?? Infinity)
+    return this.#weights.subscribers > Math.min(this.#ownBytes, this.#replicaBytes)
   }
 
   /** Whether a client's next request must wait because of the output for all. */
   holdsBack({ bytes }: Unread): boolean {
-    const limit = (this.#replicaBytes ?? Infinity) / (bytes < laggingBytes ? 1 : 8)
+    const limit = this.#replicaBytes / (bytes < laggingBytes ? 1 : 8)
     return this.#weights.replies > limit || this.isCongested
   }
 
@@ -76,7 +74,7 @@ export class UnreadOutput {
       unread.unsentBytes += bytes
       this.#travellingBytes += bytes
     }
-    unread.isSubscriber ||= kind !== "reply" || this.#replicaBytes === undefined
+    unread.isSubscriber ||= kind !== "reply"
     this.#count(unread, 1)
   }
 
@@ -92,7 +90,7 @@ export class UnreadOutput {
 
   /** Call it for each `Output` at the end of a batch. */
   noteOutput(unread: Unread, isEarly: boolean): void {
-    if (this.#replicaBytes !== undefined) this.#outputs.add(unread.unsentBytes, isEarly)
+    this.#outputs.add(unread.unsentBytes, isEarly)
     unread.unsentBytes = 0
   }
 

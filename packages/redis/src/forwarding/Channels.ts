@@ -5,7 +5,7 @@
  * A frame of a lane has its kind (u8), the number of its channel (i32), and a part of a packet. Each side numbers the
  * channels that it opens from 1, and knows those of the other side by their negated numbers. A `notice` belongs
  * to no channel, and has its value in the place of that number. Nor does a `letter`, which has the number 0 and a whole
- * packet. Version 0.5.0 ignores letters.
+ * packet.
  */
 import type { LaneReceiver, TakeLane } from "@distkv/core/internal"
 import { joinBytes } from "../protocol/joinBytes.ts"

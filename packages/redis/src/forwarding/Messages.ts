@@ -1,7 +1,6 @@
 /**
- * The messages between a replica and the owner. The owner begins with `Welcome`, and the replica answers at once, even
- * if its packet is empty. The version in `redis/owner` also stands for this format. Version 0.5.0 ignores the
- * fields and messages that it does not know, if such a message has no `id`. `Packets.ts` encodes them.
+ * The messages between a replica and the owner. The owner begins with `Welcome`, and the replica answers at once with
+ * `Hello`. The version in `redis/owner` also stands for this format. `Packets.ts` encodes them.
  */
 import type { Bytes } from "../protocol/Bytes.ts"
 import { type ClientState, type StateChange, subscriptionKinds } from "../state/ClientState.ts"
@@ -17,18 +16,12 @@ export interface Hello {
   /** True if an owner has told it so. The run must then be in the journal. */
   readonly isRegistered: boolean
   readonly outageTimeoutMs: number
-  /** It understands `Published`. Otherwise each receiver's `Output` has the message in its text. */
-  readonly takesPublished?: boolean | undefined
   /** Its memory for the input and output of clients. Above that, it closes those who do not read. */
-  readonly clientBytes?: number | undefined
+  readonly clientBytes: number
   /** Its subscribers stay connected, even those that only the stored replies show. */
-  readonly keepsSubscribers?: boolean | undefined
-  /** It reads the binary parts of packets. */
-  readonly takesBinary?: boolean | undefined
-  /** It understands `Hold`. */
-  readonly holdsReplies?: boolean | undefined
-  /** Its `DeliveredMessages`. A replica of 0.6.0 has none, and so gets no message of a repeated request. */
-  readonly delivered?: ReadonlyArray<MessageId> | undefined
+  readonly keepsSubscribers: boolean
+  /** Its `DeliveredMessages`. */
+  readonly delivered: ReadonlyArray<MessageId>
 }
 
 /** The requests of a connection have numbers from 1, and follow this message without them. */
@@ -40,8 +33,6 @@ export interface Open {
   readonly answered?: number | undefined
   /** The number of the last request that an earlier owner may have executed. */
   readonly inDoubt?: number | undefined
-  /** The same for the owners that gave messages no ids. Default: `inDoubt`. */
-  readonly withoutIds?: number | undefined
   /** It has missed messages, and gets no more. */
   readonly hasGap?: boolean | undefined
 }
@@ -127,12 +118,6 @@ export interface Welcome {
   /** Nothing was published since the last `Goodbye`, and nothing will be before the answer. */
   readonly isSeamless: boolean
   readonly clusterId?: string | undefined
-  /** It stores the replies of registered runs, and answers the `Hello` of any other run. */
-  readonly storesReplies?: boolean | undefined
-  /** It keeps the replicas' `DeliveredMessages` up to date, and sends a `Roster`. */
-  readonly givesIds?: boolean | undefined
-  /** It reads the binary parts of packets. */
-  readonly takesBinary?: boolean | undefined
   /** It has executed nothing yet, and waits for replicas. One that has missed messages all the same gets a `Gap`. */
   readonly isGathering?: boolean | undefined
 }
@@ -172,5 +157,15 @@ export type ToReplica<T extends Text = Bytes> =
   | Output<T>
   /** The owner has resigned. No unanswered request has had an effect. */
   | { readonly _tag: "Goodbye"; readonly states: ReadonlyArray<readonly [id: number, state: ClientState]> }
+
+/**
+ * Further fields that each of these messages carries, and that nothing here reads. Without them, a node of 0.9.0 falls
+ * back to forms that this version does not know, and delivers no message of a repeated request.
+ */
+export const announced = {
+  hello: { takesPublished: true, takesBinary: true, holdsReplies: true },
+  open: { withoutIds: 0 },
+  welcome: { storesReplies: true, givesIds: true, takesBinary: true }
+} as const
 
 export const isSubscribed = (state: ClientState): boolean => subscriptionKinds.some((kind) => state[kind] !== undefined)

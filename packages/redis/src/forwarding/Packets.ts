@@ -9,9 +9,6 @@
  *     0x81         `Request`: id (f64), the number of texts (u32), the texts
  *     0x82, 0x83   `Output` with nothing but replies, ordinary or early: id (f64), answered (u32), the text
  *     0x84         `Confirm`: outputs (f64), earlyOutputs (f64)
- *
- * Versions up to 0.6.0 know only packets that are one part of JSON. So binary parts go only to a side whose `Welcome`
- * or `Hello` has `takesBinary`.
  */
 import { readBytes, writeBytes } from "../protocol/Bytes.ts"
 import { allocate, joinBytes } from "../protocol/joinBytes.ts"
@@ -91,19 +88,19 @@ class JsonPart {
 }
 
 /** A packet without messages still has a part, since a channel would not carry an empty one. */
-export const encodePacket = (messages: ReadonlyArray<Message>, takesBinary: boolean = false): Uint8Array => {
+export const encodePacket = (messages: ReadonlyArray<Message>): Uint8Array => {
   const parts: Array<Message | JsonPart> = []
   let bytes = 0
   let next = 0
   do {
-    const binaryBytes = takesBinary && next < messages.length ? measureBinary(messages[next]!) : 0
+    const binaryBytes = next < messages.length ? measureBinary(messages[next]!) : 0
     if (binaryBytes > 0) {
       parts.push(messages[next++]!)
       bytes += binaryBytes
       continue
     }
     const first = next
-    while (next < messages.length && (!takesBinary || measureBinary(messages[next]!) === 0)) next++
+    while (next < messages.length && measureBinary(messages[next]!) === 0) next++
     const part = new JsonPart(messages.slice(first, next))
     parts.push(part)
     bytes += part.bytes
@@ -120,9 +117,7 @@ const beginsWith = (tag: string): (packet: Uint8Array) => boolean => {
   return (packet) => packet[0]! < Code.reads && header.every((byte, i) => packet[4 + i] === byte)
 }
 
-const hasJsonReads = beginsWith("Reads")
-
-export const hasReads = (packet: Uint8Array): boolean => packet[0] === Code.reads || hasJsonReads(packet)
+export const hasReads = (packet: Uint8Array): boolean => packet[0] === Code.reads
 export const isReceipt: (packet: Uint8Array) => boolean = beginsWith("Receipt")
 export const isRoster: (packet: Uint8Array) => boolean = beginsWith("Roster")
 

@@ -1,7 +1,7 @@
 /**
  * A reference takes the place of replies that a replica holds, in the journal and at the beginning of an `Output`. It
  * is `@`, with which no reply begins, their size, and the time of their batch, which tells two executions apart. Owners
- * pass stored replies on unread, and only to their run. So an owner of 0.6.0 does the right thing with a reference too.
+ * pass stored replies on unread, and only to their run.
  */
 import type { Bytes } from "../protocol/Bytes.ts"
 import type { Output, Text } from "./Messages.ts"

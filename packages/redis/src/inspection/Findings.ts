@@ -41,7 +41,7 @@ const adviseOnKeys = (use: MemoryUse | null, otherwise: string): string => {
 }
 
 function* ofSpace({ isDiskLow, server: { memory, options }, use }: Situation): Iterable<RedisFinding> {
-  const { limit: { maxMemory }, shortage, used } = memory
+  const { maxMemory, shortage, used } = memory
   const raiseLimit = `raise \`redis.maxMemory\`, which is ${inMiB(maxMemory)}`
   if (isDiskLow) {
     yield {

@@ -46,7 +46,7 @@ class Inspector {
     const find = () => listFindings({ server, now: time, isDiskLow, use: this.#isCurrent ? this.#use : null })
     let findings = find()
     if (this.#walk === null && (wanted === "details" || findings.some(isAboutMemory)) && this.#isDue(time, wanted)) {
-      this.#walk = new KeyWalk(server.keyspace.databases, server.memory.limit.counted)
+      this.#walk = new KeyWalk(server.keyspace.databases)
       this.#usedAtStart = server.memory.used
       if (!this.#advance(time)) findings = find()
     }
@@ -80,7 +80,7 @@ class Inspector {
       at,
       keys,
       usedMemory: server.memory.used,
-      maxMemory: server.memory.limit.maxMemory,
+      maxMemory: server.memory.maxMemory,
       policy: server.options.policy,
       connections,
       commands,

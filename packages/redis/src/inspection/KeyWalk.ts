@@ -4,7 +4,6 @@ import { Usage } from "../keyspace/Memory.ts"
 import { sizeOfPacked } from "../keyspace/Packing.ts"
 import type { Entry } from "../keyspace/Values.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
-import type { KeyLimit } from "../state/EngineOptions.ts"
 import { type KeyUse, type MemoryUse, toText } from "./Report.ts"
 
 interface Sums {
@@ -32,7 +31,6 @@ const countKeptJobs = ({ table }: Database, { key, type, value }: Entry): number
 
 export class KeyWalk {
   readonly #databases: ReadonlyArray<Database>
-  readonly #counted: KeyLimit["counted"]
   readonly #usage = new Usage()
   readonly #sums = new Map<Bytes, Sums>()
   readonly #largest: Array<KeyUse> = []
@@ -40,9 +38,8 @@ export class KeyWalk {
   /** The keys below this position are still to come. Keys only move down, so none is missed. */
   #position = Infinity
 
-  constructor(databases: ReadonlyArray<Database>, counted: KeyLimit["counted"]) {
+  constructor(databases: ReadonlyArray<Database>) {
     this.#databases = databases
-    this.#counted = counted
   }
 
   /** Counts at most so many keys. Returns true after the last one. */
@@ -62,13 +59,13 @@ export class KeyWalk {
     this.#merge(this.#findUnlisted().filter((prefix) => shorten(prefix) !== ""), shorten)
     this.#merge(this.#findUnlisted(), () => "")
     const prefixes = this.#sort().map(([prefix, sums]) => ({ prefix: toText(prefix), ...sums }))
-    return { at, bytes: this.#usage[this.#counted], prefixes, largestKeys: this.#largest }
+    return { at, bytes: this.#usage.bytes, prefixes, largestKeys: this.#largest }
   }
 
   #count(db: Database, entry: Entry): void {
-    const before = this.#usage[this.#counted]
+    const before = this.#usage.bytes
     this.#usage.count(entry, 1)
-    const bytes = this.#usage[this.#counted] - before
+    const bytes = this.#usage.bytes - before
     this.#add(prefixPattern.exec(entry.key)![0], { keys: 1, bytes, keptJobs: countKeptJobs(db, entry) })
     if (this.#sums.size > mostCountedPrefixes) {
       this.#merge(this.#findSmall(mostCountedPrefixes / 4), shorten)

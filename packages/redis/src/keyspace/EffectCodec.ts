@@ -40,7 +40,7 @@ const layouts: Record<Recorded[0], readonly [code: number, ...fields: Array<Fiel
   swap: [19, "count"],
   addScript: [20, "bytes", "bytes"],
   deleteScript: [21, "bytes"],
-  // Version 0.5.0 cannot read these, so they need level 2 of the cluster's features. A run's id is its key.
+  // A run's id is its key.
   addRun: [22, "key", "count"],
   deleteRun: [23, "key"],
   storeReplies: [24, "key", "double", "double", "double", "double", "bytes", "count", "count", "bytes", "count"],

@@ -99,7 +99,7 @@ export class Keyspace {
   measure(sum: Exclude<keyof Usage, "count">): number {
     let bytes = this.scriptBytes
     for (const { table: { usage } } of this.used) {
-      bytes += sum === "bytes" ? usage.bytes : sum === "imageBytes" ? usage.imageBytes : usage.unpackedBytes
+      bytes += sum === "bytes" ? usage.bytes : usage.imageBytes
     }
     return bytes
   }

@@ -37,8 +37,6 @@ export const sizeOfEntry = ({ fields }: Pick<StreamEntry, "fields">): number =>
 export class Usage {
   /** The memory that they take. */
   bytes = 0
-  /** The memory that they would take if nothing were packed. Version 0.5.0 counts so, and never less than `bytes`. */
-  unpackedBytes = 0
   /** Roughly the most that they take in an image. */
   imageBytes = 0
 
@@ -54,19 +52,17 @@ export class Usage {
     const size = typeof value === "string" ? sizeOfPacked(value) : value.size
     const content = typeof value === "string" ? contentBytesOfPacked(value) : value.contentBytes
     const unpacked = base + empty + size * item + content
-    this.add(sign, isSmall(size, content) ? base + packedValueBytes + size * packedItem + content : unpacked, unpacked)
+    this.add(sign, isSmall(size, content) ? base + packedValueBytes + size * packedItem + content : unpacked)
   }
 
   private countStream(base: number, { contentBytes, fieldCount, sharedBytes, size }: Stream, sign: 1 | -1): void {
-    const { item, packedItem } = layouts.stream
+    const { packedItem } = layouts.stream
     const fields = base + fieldCount + contentBytes
-    const unpacked = base + size * item + fieldCount * layouts.list.item + contentBytes
-    this.add(sign, fields + size * packedItem - sharedBytes, unpacked, fields + size * storedEntryBytes)
+    this.add(sign, fields + size * packedItem - sharedBytes, fields + size * storedEntryBytes)
   }
 
-  private add(sign: 1 | -1, bytes: number, unpackedBytes: number = bytes, imageBytes: number = bytes): void {
+  private add(sign: 1 | -1, bytes: number, imageBytes: number = bytes): void {
     this.bytes += sign * bytes
-    this.unpackedBytes += sign * unpackedBytes
     this.imageBytes += sign * imageBytes
   }
 }

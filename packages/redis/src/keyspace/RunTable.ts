@@ -1,7 +1,6 @@
 /**
  * The runs of the replicas, and the replies that they may not have got
- * (`docs/internals/decisions/0032-replies-are-stored-with-writes.md`). They are replicated with the keys, from level 2
- * of the cluster's features on.
+ * (`docs/internals/decisions/0032-replies-are-stored-with-writes.md`). They are replicated with the keys.
  */
 import type { Bytes } from "../protocol/Bytes.ts"
 import { databaseCount, mismatch } from "./Effect.ts"

@@ -1,6 +1,5 @@
 /**
  * Asks voters how much memory they have left, and whether they could own the keys. Nothing is asked while all is well.
- * Versions up to 0.6.0 do not answer.
  */
 import type { DistKv } from "@distkv/core"
 import { Effect } from "effect"

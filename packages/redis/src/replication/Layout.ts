@@ -66,9 +66,9 @@ const OwnerRecord = Schema.Struct({
   node: Schema.NullOr(Schema.String),
   /** The replicas that it has served until then. Its successor waits for their subscribers. */
   replicas: Schema.Array(Schema.String),
-  /** See `MaxMemory.ts`. It is null before the first owner. Version 0.5.0 ignores it, and writes none. */
+  /** See `MaxMemory.ts`. It is null before the first owner. A stored record may lack it. */
   defaultMaxMemory: Schema.optionalKey(Schema.NullOr(Count)),
-  /** The default of that option. Versions up to 0.6.0 write none, which means true. */
+  /** The default of that option. If a stored record lacks it, it is true. */
   closeSubscribers: Schema.optionalKey(Schema.Boolean)
 })
 export type OwnerRecord = typeof OwnerRecord.Type
@@ -80,7 +80,7 @@ const ImageRecord = Schema.Struct({
   /** The size of all pieces of the log up to there, including deleted ones. */
   logBytes: Count,
   pieces: Count,
-  /** So many further pieces have the order of use. Versions up to 0.6.0 only delete them. */
+  /** So many further pieces have the order of use. A stored image may have none. */
   recencyPieces: Schema.optionalKey(Count),
   bytes: Count,
   /** The owner's `KeyTotals` after that piece of the log. A version that counts otherwise needs another field. */

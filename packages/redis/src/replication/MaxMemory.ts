@@ -2,8 +2,8 @@
  * The limit of the keys on one replica: the option `maxMemory`, or else the store's default.
  *
  * That default is in `redis/owner`, so all owners agree on it. The first owner takes it from its container. It never
- * sinks, since that would evict keys. It rises when all voters have the room. Version 0.5.0 writes the record without
- * it, so a store that has served under 0.5.0 has the default of that version.
+ * sinks, since that would evict keys. It rises when all voters have the room. A stored record without that field
+ * stands for `largestDefaultBytes`.
  */
 import { MiB } from "../protocol/Limits.ts"
 import {
@@ -13,7 +13,6 @@ import {
   leastContainerBytes,
   listNeeds
 } from "../state/Capacity.ts"
-import type { EngineStats, KeyLimit } from "../state/EngineOptions.ts"
 import type { OwnerRecord } from "./Layout.ts"
 
 export interface MemoryOptions {
@@ -21,8 +20,6 @@ export interface MemoryOptions {
   readonly capacity: Capacity
   /** The machine's memory. It only lowers the default, since swap may extend it. */
   readonly machineBytes?: number
-  /** The level of the features that the cluster has committed. */
-  readonly readLevel: () => number
 }
 
 const inMiB = (bytes: number): string => `${Math.ceil(bytes / MiB)} MiB`
@@ -41,14 +38,9 @@ export class MaxMemory {
     this.ownDefault = defaultMaxMemory(Math.min(options.capacity.containerBytes, options.machineBytes ?? Infinity))
   }
 
-  /** Until level 2, it counts as 0.5.0 does, so that a rollback finds no more keys than that version's limit allows. */
-  get limit(): KeyLimit {
-    const { maxMemory = this.#storedDefault ?? this.ownDefault, readLevel } = this.#options
-    return { maxMemory, counted: readLevel() >= 2 ? "bytes" : "unpackedBytes" }
-  }
-
-  countUsed({ unpackedMemory, usedMemory }: EngineStats): number {
-    return this.limit.counted === "bytes" ? usedMemory : unpackedMemory
+  /** In bytes. */
+  get limit(): number {
+    return this.#options.maxMemory ?? this.#storedDefault ?? this.ownDefault
   }
 
   takeRecord({ defaultMaxMemory: stored = largestDefaultBytes }: OwnerRecord): void {
@@ -66,7 +58,7 @@ export class MaxMemory {
 
   /** Call it regularly. It tells once of a small container, and once of each limit that does not fit. */
   takeWarnings(): Array<string> {
-    const [{ capacity }, { maxMemory }, checked] = [this.#options, this.limit, this.#checkedBytes]
+    const [{ capacity }, maxMemory, checked] = [this.#options, this.limit, this.#checkedBytes]
     if (maxMemory === checked) return []
     this.#checkedBytes = maxMemory
     const warnings: Array<string> = []
@@ -87,7 +79,7 @@ export class MaxMemory {
 
   /** Explains why this replica has given up its keys after `keyBytes` of them. */
   describeExcess(keyBytes: number, reason: string): string {
-    const most = Math.max(this.limit.maxMemory, 2 * keyBytes)
+    const most = Math.max(this.limit, 2 * keyBytes)
     const needs = listNeeds(most, this.#options.capacity)
     const remedy = needs.length === 0
       ? "Other memory of the service fills the container: raise its limit"

@@ -60,7 +60,7 @@ export class MemoryTransfer {
   /** Whether the real memory stops the keys before `maxMemory` does. */
   #stopsKeys({ keyBytes }: Limits): boolean {
     const { maxMemory, replayer } = this.#parts
-    return keyBytes < Math.min((replayer.stats?.usedMemory ?? 0) + leastGrowthBytes, maxMemory.limit.maxMemory)
+    return keyBytes < Math.min((replayer.stats?.usedMemory ?? 0) + leastGrowthBytes, maxMemory.limit)
   }
 
   #isShort(limits: Limits): boolean {

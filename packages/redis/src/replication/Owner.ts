@@ -61,8 +61,8 @@ export class Owner {
   )
   /** Set while it serves. */
   #reader: Reader | undefined
-  /** What replicas are told, and what the batches do. */
-  readonly #facts = { clusterId: "", storesReplies: false }
+  /** What replicas are told. */
+  readonly #facts = { clusterId: "" }
   readonly #deposed: string | null
   /** The revision of its claim, from its commit until the resignation. */
   #claimRevision: number | null = null
@@ -94,7 +94,6 @@ export class Owner {
     this.#announce(status)
     // Only a claim writes the record, since that moves the fence.
     if (this.#isServing && this.#parts.maxMemory.wouldRise(this.#listDefaults(status))) this.resign()
-    if (this.#facts.storesReplies !== this.#parts.storesReplies()) this.#hasWork.openUnsafe()
     if (isInDoubt || this.#parts.room.isLow) this.#doubtedAt = now
     if (this.#doubtedAt >= this.#confirmedAt && now - this.#confirmedAt >= confirmMs) this.#hasWork.openUnsafe()
   }
@@ -113,7 +112,7 @@ export class Owner {
         const images = new ImageWriter(this.#parts, this.#fence, yield* replayer.readImage(revision))
         yield* replayer.catchUp
         const status = yield* kv.status
-        Object.assign(this.#facts, { clusterId: status.clusterId, storesReplies: this.#parts.storesReplies() })
+        Object.assign(this.#facts, { clusterId: status.clusterId })
         this.#voters = countVoters(status)
         yield* clock.takeOver(status)
         yield* onReady
@@ -144,7 +143,6 @@ export class Owner {
       while (true) {
         this.#hasWork.closeUnsafe()
         if (this.#isResigning) return
-        const storesReplies = this.#facts.storesReplies ||= this.#parts.storesReplies()
         this.#replicas.welcome(this.#facts)
         if (now() - measured.at > measureMs || position.bytes - measured.bytes > measureBytes) {
           measured = { at: now(), bytes: position.bytes }
@@ -153,13 +151,7 @@ export class Owner {
 
         replayer.position = null
         const time = clock.read()
-        const conditions = {
-          diskLimit: room.limit,
-          keyLimit: maxMemory.limit,
-          time,
-          storesReplies,
-          voters: this.#voters
-        }
+        const conditions = { diskLimit: room.limit, maxMemory: maxMemory.limit, time, voters: this.#voters }
         gathering.updateRoster(this.#confirmedAt)
         const inputs = this.#replicas.inputs.splice(0)
         const round = reader.expectsRound(inputs) ? this.#fence.beginRound() : undefined

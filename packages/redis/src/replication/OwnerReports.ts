@@ -1,6 +1,6 @@
 /**
  * Brings the owner's findings to every replica, and its details to those whose dashboard is open. Each replica asks by
- * a letter, also the owner itself. An owner of version 0.5.0 does not answer, so nothing is found under it.
+ * a letter, also the owner itself.
  */
 import type { RedisFinding } from "@distkv/core/internal"
 import { Effect, Latch } from "effect"

@@ -31,8 +31,6 @@ export interface Parts extends JournalSizes {
   readonly room: DiskRoom
   readonly clock: RedisClock
   readonly maxMemory: MaxMemory
-  /** True once the cluster has level 2 of the features, which lets the journal have runs. */
-  readonly storesReplies: () => boolean
   /** Undefined while the service is not a node's own. */
   readonly findInstantReads: () => InstantReads | undefined
   /** Monotonic milliseconds. */

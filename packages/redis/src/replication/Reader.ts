@@ -20,7 +20,7 @@ import type { ServedReplicas } from "./ServedReplicas.ts"
 
 /**
  * Packets that are not known to have reads are looked at only this often, since that takes a call of the runner. Those
- * are the packets with scripts, and all of a replica of 0.5.0.
+ * are the packets with scripts.
  */
 const lookMs = 5
 

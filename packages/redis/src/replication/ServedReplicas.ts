@@ -3,7 +3,7 @@ import { Latch } from "effect"
 import type { Input } from "../execution/Inbox.ts"
 import type { Answers, Runner } from "../execution/Runner.ts"
 import type { Channel, UseChannel } from "../forwarding/Channels.ts"
-import type { Roster, ToReplica, Welcome } from "../forwarding/Messages.ts"
+import { announced, type Roster, type ToReplica, type Welcome } from "../forwarding/Messages.ts"
 import { decodePacket, encodePacket, isReceipt, isRoster } from "../forwarding/Packets.ts"
 import { Receipts } from "./Receipts.ts"
 
@@ -17,7 +17,7 @@ interface Replica {
   roster?: Roster
 }
 
-export type OwnerFacts = Pick<Welcome, "clusterId" | "isGathering" | "storesReplies">
+export type OwnerFacts = Pick<Welcome, "clusterId" | "isGathering">
 
 export class ServedReplicas {
   readonly inputs: Array<Input> = []
@@ -87,7 +87,7 @@ export class ServedReplicas {
       if (replica.phase !== "new") continue
       const isSeamless = awaited.includes(replica.channel.peer)
       replica.phase = isSeamless ? "promised" : "welcomed"
-      replica.channel.send(encodePacket([{ _tag: "Welcome", isSeamless, givesIds: true, takesBinary: true, ...facts }]))
+      replica.channel.send(encodePacket([{ _tag: "Welcome", isSeamless, ...announced.welcome, ...facts }]))
     }
   }
 

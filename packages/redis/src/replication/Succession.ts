@@ -123,11 +123,10 @@ export class Succession {
     if (transfer !== undefined) this.#fork(transfer)
   }
 
-  /** Below level 2, leaving an owner would close the connections that have a write in progress, so a leader waits. */
   #askToResign(status: Status): void {
-    const [{ findInstantReads, health, storesReplies }, remote] = [this.#parts, this.#remoteOwner]
+    const [{ findInstantReads, health }, remote] = [this.#parts, this.#remoteOwner]
     this.#forwarder.post({ _tag: "Resign" })
-    if (remote === null || !storesReplies()) return
+    if (remote === null) return
     if (findInstantReads()?.isSilentPredecessor(remote.id) === true) remote.isStalled.openUnsafe()
     if (remote.progress.check(status, remote.id, health.poll(remote.id)?.applied)) remote.isStalled.openUnsafe()
   }
@@ -146,7 +145,7 @@ export class Succession {
 
   /** Returns the pause before the next search. */
   readonly #search: Effect.Effect<number, Failure> = Effect.gen({ self: this }, function*() {
-    const { claims, findBackend, kv, maxMemory, nodeId, now, room, storesReplies } = this.#parts
+    const { claims, findBackend, kv, maxMemory, nodeId, now, room } = this.#parts
     if (!this.#isWanted) yield* this.#awaitFirstClient()
     const [earlier, stalled, announced] = [this.#ownerless, this.#stalledOwner, claims.takeOwner()]
     this.#ownerless = this.#stalledOwner = null
@@ -175,7 +174,7 @@ export class Succession {
     if (!isDue || !isVoter(status) || !this.#isReady) return Math.min(leastPauseMs + waitedMs / 8, mostPauseMs)
     // In a full container, following the log can take long, and another voter claims meanwhile.
     if ((yield* Effect.raceFirst(this.#runnerLock.withPermit(Effect.void), awaitNews)) === null) return 0
-    const deposed = storesReplies() && node !== nodeId ? node ?? stalled : null
+    const deposed = node !== nodeId ? node ?? stalled : null
     yield* this.#runnerLock.withPermit(
       Effect.suspend(() => this.#isReady ? this.#own(revision, record, deposed) : Effect.void)
     )

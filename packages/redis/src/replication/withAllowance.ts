@@ -14,7 +14,7 @@ const claimKey = `${prefix}claim/`
  *
  * The store keeps that allowance for txns that begin or end a job's claim, and knows them by a guard on the claim's
  * key. So the write gets such a guard. Half of the allowance is only for txns with a delete, so a write that
- * `addsNothing` gets one too. Leaders of all released versions judge by these two signs.
+ * `addsNothing` gets one too. Leaders judge by these two signs.
  */
 export const withAllowance = ({ guards, ops }: Write, { addsNothing }: { readonly addsNothing: boolean }): Write => ({
   guards: [...guards, Guard.absent(claimKey)],

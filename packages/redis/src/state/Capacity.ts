@@ -42,7 +42,7 @@ export const ampleRoom: Room = {
   freeBytes: Infinity
 }
 
-/** The default of `maxMemory` without a container, and that of every store that has served Redis under 0.5.0. */
+/** The default of `maxMemory` without a container, and that of a store whose owner record names none. */
 export const largestDefaultBytes: number = 256 * MiB
 /** So many keys are always allowed. They are not what fills a container. */
 const leastKeyBytes = 16 * MiB
@@ -51,8 +51,8 @@ export const leastContainerBytes: number = 512 * MiB
 /** At these shares of free memory, writes are slowed down, the keys stop growing, and a follower gives them up. */
 const freeShares = { slow: 0.2, full: 0.08, exhausted: 0.035 }
 /**
- * Under an inherited limit, keys are given up only at this share, and never by an estimate. Version 0.6.0 did not see
- * such a limit, and the keys that it has stored must still load.
+ * Under an inherited limit, keys are given up only at this share, and never by an estimate. Stored keys may have grown
+ * without regard to such a limit, and must still load.
  */
 const leastInheritedShare = 0.01
 /** In a larger container, those shares are taken of this size. */

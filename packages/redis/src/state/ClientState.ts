@@ -49,7 +49,7 @@ export interface PartialState {
 }
 
 export interface StateChange {
-  /** Null if there is a `partial` one instead. An owner of 0.5.0 then sends none. */
-  readonly state?: ClientState | null | undefined
+  /** It counts only without a `partial` one. */
+  readonly state?: ClientState | undefined
   readonly partial?: PartialState | undefined
 }

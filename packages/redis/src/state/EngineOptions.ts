@@ -34,18 +34,6 @@ export interface EngineHost {
   log(level: "debug" | "info" | "warning" | "error", message: string): void
 }
 
-export interface KeyLimit {
-  readonly maxMemory: number
-  /** The sum of `Usage` that it limits. */
-  readonly counted: "bytes" | "unpackedBytes"
-}
-
-export interface ClusterFacts {
-  /** The cluster has level 2 of its features, so no member runs 0.5.0. */
-  readonly hasLevel2: boolean
-  readonly voters: number
-}
-
 export interface EngineOptions {
   readonly host: EngineHost
   /** In bytes, as `INFO` counts them. `Engine.limitKeys` can change it. */
@@ -79,7 +67,6 @@ export interface EngineStats {
   readonly keys: number
   /** The sums of `Usage`. */
   readonly usedMemory: number
-  readonly unpackedMemory: number
   readonly imageBytes: number
   readonly clients: number
   readonly blockedClients: number

@@ -5,7 +5,6 @@ import { MiB } from "../protocol/Limits.ts"
 import { ReplyError } from "../protocol/Reply.ts"
 import { ampleRoom, isContainerFull, type Room } from "./Capacity.ts"
 import type { Command } from "./Command.ts"
-import type { KeyLimit } from "./EngineOptions.ts"
 import type { ServerState } from "./ServerState.ts"
 
 /** The warning is repeated only after the use has been below the second share. */
@@ -22,7 +21,7 @@ const leastReusableBytes = 16 * MiB
 export class MemoryLimit {
   evictedKeys = 0
   refusedWrites = 0
-  limit: KeyLimit
+  maxMemory: number
   room: Room = ampleRoom
   private readonly server: ServerState
   /** The keys may grow up to here. It is above `room.keyBytes` during a shortage. */
@@ -34,19 +33,19 @@ export class MemoryLimit {
 
   constructor(server: ServerState) {
     this.server = server
-    this.limit = { maxMemory: server.options.maxMemory, counted: "bytes" }
+    this.maxMemory = server.options.maxMemory
   }
 
   /** What counts toward `maxMemory`. */
   get used(): number {
-    return this.server.keyspace.measure(this.limit.counted)
+    return this.server.keyspace.measure("bytes")
   }
 
   /** The limit for which a request that grows gets `OOM`, if there is one. It ends as soon as keys are deleted. */
   get shortage(): "maxMemory" | "room" | undefined {
     if (this.server.options.policy !== "noeviction" && !this.hasFailedToReclaim) return undefined
-    if (this.used > this.limit.maxMemory) return "maxMemory"
-    return this.server.keyspace.measure("bytes") > this.ceiling ? "room" : undefined
+    if (this.used > this.maxMemory) return "maxMemory"
+    return this.used > this.ceiling ? "room" : undefined
   }
 
   /**
@@ -56,13 +55,13 @@ export class MemoryLimit {
   takeRoom(room: Room): void {
     const isFixed = this.ceiling > this.room.keyBytes
     const growth = isFixed ? Math.max(room.freeBytes / 2, leastReusableBytes) : isContainerFull(room) ? graceBytes : 0
-    this.ceiling = Math.max(room.keyBytes, Math.min(this.ceiling, this.server.keyspace.measure("bytes") + growth))
+    this.ceiling = Math.max(room.keyBytes, Math.min(this.ceiling, this.used + growth))
     this.room = room
   }
 
   /** Is called before a request that may grow. Its verdict holds for a whole transaction or script. */
   makeRoom(diskFull: boolean): void {
-    this.warn(this.server.keyspace.measure("bytes"))
+    this.warn(this.used)
     this.refusal = diskFull ? "the disk is nearly full" : this.reclaim()
     if (!diskFull) this.hasFailedToReclaim = this.refusal !== undefined
   }
@@ -77,9 +76,8 @@ export class MemoryLimit {
    * their pending entries may take several times the stream's own memory.
    */
   requireSpareRoom(): void {
-    const isFarAbove = (bytes: number, limit: number): boolean => bytes > limit + Math.max(limit / 8, MiB)
-    const bytes = this.server.keyspace.measure("bytes")
-    const isFull = isFarAbove(this.used, this.limit.maxMemory) || isFarAbove(bytes, this.ceiling)
+    const limit = Math.min(this.maxMemory, this.ceiling)
+    const isFull = this.used > limit + Math.max(limit / 8, MiB)
     if (isFull) this.refuse("used memory > 'maxmemory': acknowledge the pending entries of consumer groups first")
   }
 
@@ -99,8 +97,8 @@ export class MemoryLimit {
   private warn(bytes: number): void {
     const { keyspace: { now }, options: { host, policy } } = this.server
     const consequence = policy === "noeviction" ? "commands that add data fail" : "keys are evicted"
-    const { maxMemory } = this.limit
-    const share = this.used / maxMemory
+    const { maxMemory } = this
+    const share = bytes / maxMemory
     if (share > warnAbove && !this.hasWarned) {
       host.log("warning", `Redis' keys use over 80 % of maxMemory (${maxMemory} bytes). Beyond it, ${consequence}.`)
     }
@@ -118,8 +116,9 @@ export class MemoryLimit {
   private reclaim(): string | undefined {
     const { keyspace, options: { policy }, pick } = this.server
     while (true) {
-      const isOverLimit = this.used > this.limit.maxMemory
-      if (!isOverLimit && (this.ceiling === Infinity || keyspace.measure("bytes") <= this.ceiling)) return undefined
+      const { used } = this
+      const isOverLimit = used > this.maxMemory
+      if (!isOverLimit && used <= this.ceiling) return undefined
       if (deleteExpired(keyspace, 1) > 0) continue
       if (policy === "noeviction" || !evictOne(keyspace, policy === "volatile-lru", pick)) {
         return isOverLimit ? "used memory > 'maxmemory'" : this.room.reason

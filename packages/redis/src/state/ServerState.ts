@@ -2,13 +2,13 @@ import { Keyspace } from "../keyspace/Keyspace.ts"
 import type { Request } from "../protocol/Bytes.ts"
 import { defaultTimeLimitMs, minChangeLimitBytes } from "../protocol/Limits.ts"
 import { largestBudget, type MemoryBudget } from "../protocol/MemoryBudget.ts"
-import { encodeReply, fail, nullArray, type Reply, ReplyError } from "../protocol/Reply.ts"
+import { encodeReply, nullArray, type Reply, ReplyError } from "../protocol/Reply.ts"
 import { TimeLimit } from "../protocol/TimeLimit.ts"
 import { Activity } from "./Activity.ts"
 import { BlockedClients } from "./BlockedClients.ts"
 import type { Client } from "./Client.ts"
 import { type Args, type Command, type CommandTable, Wait } from "./Command.ts"
-import type { ClusterFacts, EngineOptions, EngineStats } from "./EngineOptions.ts"
+import type { EngineOptions, EngineStats } from "./EngineOptions.ts"
 import { MemoryLimit } from "./MemoryLimit.ts"
 import { Notifications } from "./Notifications.ts"
 import { ScriptRunner } from "./ScriptRunner.ts"
@@ -41,7 +41,7 @@ export class ServerState {
   nameBytes = 0
   /** When the first client connected. */
   servingSince: number | undefined
-  cluster: ClusterFacts = { hasLevel2: true, voters: 1 }
+  voters = 1
   private readonly elapsedMs: () => number
   private unknownCommands: ReadonlyArray<string> = []
   private readonly loggedNames = new Set<string>()
@@ -82,15 +82,6 @@ export class ServerState {
     }
   }
 
-  /** Refuses what version 0.5.0 could not take over, while the cluster can still return to it. */
-  requireLevel2(feature: string): void {
-    if (this.cluster.hasLevel2) return
-    fail(
-      `${feature} can be used once the upgrade of distkv is finished. When all members are upgraded, run ` +
-        "`distkv upgrade --finish`, after which they cannot be rolled back."
-    )
-  }
-
   /** Runs a command of a transaction or script, where nothing blocks. */
   runNested(client: Client, command: Command, request: Request): Reply {
     this.timeLimit.check()
@@ -127,7 +118,6 @@ export class ServerState {
     return {
       keys: this.keyspace.size,
       usedMemory: this.keyspace.measure("bytes"),
-      unpackedMemory: this.keyspace.measure("unpackedBytes"),
       imageBytes: this.keyspace.measure("imageBytes"),
       clients: this.clients.size,
       blockedClients: this.blocked.size,

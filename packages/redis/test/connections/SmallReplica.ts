@@ -128,7 +128,7 @@ export class SmallReplica {
   #runBatch(): boolean {
     const inputs = this.#served.inputs.splice(0)
     if (inputs.length === 0 && !this.#hasWork) return false
-    const batch = this.#runner.runBatch(inputs, { diskLimit: null, storesReplies: false, time: this.now, voters: 1 })
+    const batch = this.#runner.runBatch(inputs, { diskLimit: null, time: this.now, voters: 1 })
     this.#hasWork = batch.idleMs === 0
     if (batch.early !== undefined) this.#served.send(batch.early)
     this.#served.send(batch)

@@ -58,7 +58,7 @@ it("INFO has the commands of the last second", () => {
 
 it.for([[1, 0], [2, 1], [3, 1], [5, 2]])("with %i voters, WAIT counts %i other copies", ([voters, copies]) => {
   const engine = new TestEngine()
-  engine.engine.setCluster({ hasLevel2: true, voters: voters! })
+  engine.engine.setVoters(voters!)
   assert.equal(engine.call("WAIT 9 0"), copies)
 })
 

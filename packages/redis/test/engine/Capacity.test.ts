@@ -120,10 +120,10 @@ it("under an inherited limit, keys are held until the container is really full",
 
 it("a small machine lowers only the default of a new store", () => {
   const capacity = { containerBytes: Infinity, heapBytes: 2048 * MiB }
-  const memory = new MaxMemory({ maxMemory: undefined, capacity, machineBytes: 512 * MiB, readLevel: () => 2 })
-  assert.equal(memory.limit.maxMemory, 78 * MiB)
+  const memory = new MaxMemory({ maxMemory: undefined, capacity, machineBytes: 512 * MiB })
+  assert.equal(memory.limit, 78 * MiB)
   memory.takeRecord({ ...noOwner, defaultMaxMemory: 256 * MiB })
-  assert.deepEqual([memory.limit.maxMemory, memory.takeWarnings()], [256 * MiB, []])
+  assert.deepEqual([memory.limit, memory.takeWarnings()], [256 * MiB, []])
 })
 
 it("in a small container, a string grows no further than an argument may be long", () => {

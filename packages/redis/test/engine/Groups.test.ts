@@ -1,4 +1,4 @@
-/** What the comparison with Redis cannot show of consumer groups: level 2, memory, undo, images and time. */
+/** What the comparison with Redis cannot show of consumer groups: memory, undo, images and time. */
 import { assert, it } from "vitest"
 import { MiB } from "../../src/protocol/Limits.ts"
 import { countingClock, createRandom, readSlices, restore, simplify, TestEngine } from "./TestEngine.ts"
@@ -8,18 +8,6 @@ const begin = (engine: TestEngine = new TestEngine()): TestEngine => {
   engine.call("XREADGROUP GROUP g ann COUNT 2 STREAMS s >")
   return engine
 }
-
-it.for(["XGROUP CREATE s g $ MKSTREAM", "SSUBSCRIBE c", "CONFIG SET notify-keyspace-events Ex"])(
-  "%s names upgrade --finish, and stores nothing, while 0.5.0 could return",
-  (request) => {
-    const engine = new TestEngine()
-    engine.engine.setCluster({ hasLevel2: false, voters: 3 })
-    assert.match(String(engine.call(request)), /^-ERR .*`distkv upgrade --finish`/)
-    assert.equal(engine.engine.pendingBytes, 0)
-    engine.engine.setCluster({ hasLevel2: true, voters: 3 })
-    assert.notMatch(JSON.stringify(engine.call(request)), /-ERR/)
-  }
-)
 
 it("groups, consumers and pending entries count toward the memory until they go", () => {
   const engine = new TestEngine()

@@ -3,7 +3,7 @@ import { InvalidEffects } from "../../src/keyspace/Effect.ts"
 import { MiB } from "../../src/protocol/Limits.ts"
 import { largestBudget } from "../../src/protocol/MemoryBudget.ts"
 import { dataTemplates, RandomRequests, rareTemplates, sizeTemplates } from "../comparison/RandomRequests.ts"
-import { everyEffect, everyEffectOfLevel2 } from "../fuzz/Effects.ts"
+import { everyEffect, everyFurtherEffect } from "../fuzz/Effects.ts"
 import { createRandom, readSlices, restore, TestEngine } from "./TestEngine.ts"
 
 const names = (count: number): Array<string> => Array.from({ length: count }, (_, i) => `k${i}`)
@@ -25,9 +25,9 @@ describe("effects", () => {
     assert.equal(restore(effects).describe(), owner.describe())
   })
 
-  it("of level 2 keep their stored format", () => {
+  it("with higher codes keep their stored format", () => {
     const owner = new TestEngine()
-    owner.callAll(everyEffectOfLevel2)
+    owner.callAll(everyFurtherEffect)
     const effects = Buffer.from(owner.engine.takeEffects()!)
     expect(effects.toString("base64").match(/.{1,100}/g)).toMatchInlineSnapshot(`
       [

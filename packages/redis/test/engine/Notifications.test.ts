@@ -40,10 +40,10 @@ it("changes that are discarded have no events", () => {
   assert.deepEqual(takeEvents(), [])
 })
 
-it("a repeated read that deletes an expired key sends its event", () => {
+it("a read that deletes an expired key sends its event", () => {
   const { engine, takeEvents } = begin({ eventClasses: "xE" })
   engine.call("SET a 1 PX 100")
-  engine.engine.execute(1, ["GET", "a"], engine.now + 200, true)
+  engine.engine.execute(1, ["GET", "a"], engine.now + 200)
   assert.deepEqual(takeEvents(), ["0__:expired a"])
 })
 

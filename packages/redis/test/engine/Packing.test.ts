@@ -17,17 +17,8 @@ it("no reply, cursor or estimate tells whether values are packed (I193)", () => 
     for (const request of random.draw(random.pick([dataTemplates, dataTemplates, sizeTemplates, scans]))) {
       assert.deepEqual(packing.call(request), unpacked.call(request), request.join(" ").slice(0, 200))
     }
-    const { unpackedMemory, usedMemory } = packing.engine.stats()
-    // Otherwise the end of an upgrade would take a full store over its limit.
-    assert.isAtMost(usedMemory, unpackedMemory)
   }
   assert.equal(packing.describe(), unpacked.describe())
-})
-
-it("counts unpacked values exactly as 0.5.0 does", () => {
-  const owner = new TestEngine()
-  owner.callAll("SET s abc; HSET h a bc d e; SADD e ab c; RPUSH l ab c; ZADD z 1 ab 2 c; XADD x 1 a bc; XADD x 2 a d")
-  assert.equal(owner.engine.stats().unpackedMemory, 3220)
 })
 
 it("a command on more keys than can stay unpacked reads them all", () => {

@@ -8,6 +8,7 @@ import { Dictionary } from "../../src/keyspace/Dictionary.ts"
 import { Hash } from "../../src/keyspace/Values.ts"
 import { maxClientNameBytes, MiB } from "../../src/protocol/Limits.ts"
 import { ClientIndex } from "../../src/state/ClientIndex.ts"
+import { sayHello } from "../execution/sayHello.ts"
 import { countingClock, createRandom, TestEngine } from "./TestEngine.ts"
 
 const names = (length: number): Array<string> => Array.from({ length }, (_, i) => `n${i}`)
@@ -84,7 +85,8 @@ it("a batch does not copy a client's earlier subscriptions", () => {
     log() {}
   })
   const send = (message: ToOwner) =>
-    runner.runBatch([[1, encodePacket([message])]], { diskLimit: null, time: 1, storesReplies: true, voters: 1 })
+    runner.runBatch([[1, encodePacket([message])]], { diskLimit: null, time: 1, voters: 1 })
+  send(sayHello("a"))
   send({ _tag: "Open", id: 1, state: { channels: ["a"] } })
   const channels = new Set(["a", "b"])
   using namesOf = vi.spyOn(ClientIndex.prototype, "namesOf")

@@ -89,8 +89,8 @@ export class TestEngine {
   describe(): string {
     this.engine.takeEffects()
     const image = Buffer.concat(readSlices(this.engine.startImage(), Infinity))
-    const { imageBytes, unpackedMemory, usedMemory } = this.engine.stats()
-    return `${usedMemory} ${unpackedMemory} ${imageBytes} ${image.toString("latin1")}`
+    const { imageBytes, usedMemory } = this.engine.stats()
+    return `${usedMemory} ${imageBytes} ${image.toString("latin1")}`
   }
 }
 

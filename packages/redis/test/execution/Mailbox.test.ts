@@ -10,7 +10,7 @@ const openBoth = () => {
 }
 
 const inputs: Array<Input> = [[1, Buffer.from("odd")], [2, null], [3, Buffer.from("packet")]]
-const usual: Conditions = { diskLimit: null, keyLimit: undefined, time: 1.8e12, storesReplies: false, voters: 3 }
+const usual: Conditions = { diskLimit: null, maxMemory: undefined, time: 1.8e12, voters: 3 }
 const answers = { packets: [[1, Buffer.from("a")], [7, Buffer.from("b")]], readers: [[1, null], [7, 2 ** 40]] } as const
 const batch: Batch = {
   ...answers,
@@ -23,7 +23,6 @@ const batch: Batch = {
   stats: {
     keys: 1,
     usedMemory: 2 ** 40,
-    unpackedMemory: 3,
     imageBytes: 4,
     clients: 5,
     blockedClients: 6,
@@ -43,10 +42,10 @@ const batch: Batch = {
 it.for<[Conditions, Batch]>([
   [usual, batch],
   [
-    { ...usual, diskLimit: { bytes: 0 }, keyLimit: { maxMemory: 2 ** 33, counted: "bytes" }, storesReplies: true },
+    { ...usual, diskLimit: { bytes: 0 }, maxMemory: 2 ** 33 },
     { ...batch, effects: undefined, early: undefined, isAskedToResign: false }
   ],
-  [{ ...usual, diskLimit: { bytes: Infinity }, keyLimit: { maxMemory: Infinity, counted: "unpackedBytes" } }, batch]
+  [{ ...usual, diskLimit: { bytes: Infinity }, maxMemory: Infinity }, batch]
 ])("a batch and its result arrive unchanged, and once (%#)", ([conditions, result]) => {
   const { node, thread } = openBoth()
   assert.isTrue(node.putCall("runBatch", [inputs, conditions]))

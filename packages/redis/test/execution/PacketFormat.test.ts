@@ -9,22 +9,17 @@ import {
 } from "../../src/forwarding/Packets.ts"
 import { MiB } from "../../src/protocol/Limits.ts"
 import { everyMessage, fuzz } from "../fuzz/Packets.ts"
-import { decodeAsOlder } from "../simulation/OlderReplica.ts"
 
 /** Leaves out the fields that are undefined. */
 const simplify = (messages: ReadonlyArray<unknown>): unknown => JSON.parse(JSON.stringify(messages))
 const withHeader = (header: string, rest: string = ""): Buffer =>
   Buffer.concat([Uint8Array.of(0, 0, 0, header.length), Buffer.from(header + rest)])
 
-it.for([true, false])("all messages keep their fields and their order, with binary parts: %s", (takesBinary) => {
+it("all messages keep their fields and their order", () => {
   const pairs = everyMessage.flatMap((first) => everyMessage.map((second) => [first, second]))
   for (const messages of [[], everyMessage, ...pairs]) {
-    assert.deepStrictEqual(simplify(decodePacket(encodePacket(messages, takesBinary))), messages)
+    assert.deepStrictEqual(simplify(decodePacket(encodePacket(messages))), messages)
   }
-})
-
-it("a packet for an older version is one part of JSON", () => {
-  assert.deepStrictEqual(decodeAsOlder(encodePacket(everyMessage)), everyMessage)
 })
 
 it("the binary parts have their documented layout", () => {
@@ -34,20 +29,20 @@ it("the binary parts have their documented layout", () => {
     { _tag: "Output", id: 2, answered: 3, texts: ["d"] },
     { _tag: "Output", id: 2, answered: 0, texts: [""], isEarly: true },
     { _tag: "Confirm", outputs: 1 }
-  ], true)
+  ])
   const [one, two] = ["3ff0000000000000", "4000000000000000"]
   const parts = `80 81${one}00000002 0000000161 000000026263 82${two}00000003 0000000164 83${two}00000000 00000000`
   assert.equal(Buffer.from(packet).toString("hex"), `${parts} 84${one}0000000000000000`.replaceAll(" ", ""))
 })
 
-it.for([true, false])("the first message is recognised without decoding, with binary parts: %s", (takesBinary) => {
+it("the first message is recognised without decoding", () => {
   const select = (test: (packet: Uint8Array) => boolean) =>
-    everyMessage.filter((one) => test(encodePacket([one], takesBinary))).map(({ _tag }) => _tag)
+    everyMessage.filter((one) => test(encodePacket([one]))).map(({ _tag }) => _tag)
   assert.deepStrictEqual([select(hasReads), select(isReceipt)], [["Reads"], ["Receipt"]])
 })
 
 it("a large reply in a binary part stays in the memory of its packet", () => {
-  const packet = encodePacket([{ _tag: "Output", id: 1, answered: 1, texts: ["v".repeat(MiB)] }], true)
+  const packet = encodePacket([{ _tag: "Output", id: 1, answered: 1, texts: ["v".repeat(MiB)] }])
   const [text] = decodeAnswers(packet).flatMap((one) => "texts" in one ? one.texts : [])
   assert.isTrue((text as Buffer).buffer === packet.buffer && String(text) === "v".repeat(MiB))
 })
@@ -67,7 +62,7 @@ it.for<[string, Buffer]>([
 })
 
 it("a packet that is cut within a part is refused", () => {
-  for (const packet of everyMessage.map((one) => Buffer.from(encodePacket([one], true)))) {
+  for (const packet of everyMessage.map((one) => Buffer.from(encodePacket([one])))) {
     for (let length = 0; length < packet.length; length++) assert.isFalse(fuzz(packet.subarray(0, length)))
   }
 })

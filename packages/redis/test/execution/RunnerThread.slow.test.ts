@@ -8,11 +8,14 @@ import type { ToOwner } from "../../src/forwarding/Messages.ts"
 import { decodeAnswers, encodePacket } from "../../src/forwarding/Packets.ts"
 import { defaultTimeLimitMs, MiB } from "../../src/protocol/Limits.ts"
 import { largestBudget } from "../../src/protocol/MemoryBudget.ts"
+import { sayHello } from "./sayHello.ts"
 
-const conditions = { diskLimit: null, storesReplies: false, time: 1, voters: 1 }
+const conditions = { diskLimit: null, time: 1, voters: 1 }
 
-const send = (run: CallRunner, message: ToOwner) => run("runBatch", [[1, encodePacket([message], true)]], conditions)
-const open = (run: CallRunner) => Effect.andThen(run("reset"), send(run, { _tag: "Open", id: 1, state: {} }))
+const send = (run: CallRunner, ...messages: Array<ToOwner>) =>
+  run("runBatch", [[1, encodePacket(messages)]], conditions)
+const open = (run: CallRunner) =>
+  Effect.andThen(run("reset"), send(run, sayHello("a"), { _tag: "Open", id: 1, state: {} }))
 const readReplies = ({ packets }: Batch): string =>
   packets.flatMap(([, packet]) => decodeAnswers(packet)).flatMap((one) => "texts" in one ? one.texts : []).join("")
 const ask = (run: CallRunner, ...texts: Array<string>) =>

@@ -8,6 +8,7 @@ import { encodePacket } from "../../src/forwarding/Packets.ts"
 import * as Layout from "../../src/replication/Layout.ts"
 import { MaxMemory } from "../../src/replication/MaxMemory.ts"
 import { Replayer } from "../../src/replication/Replayer.ts"
+import { sayHello } from "../execution/sayHello.ts"
 
 const makeRunner = (): Runner =>
   new Runner({ maxMemory: 2 ** 24, policy: "noeviction", elapsedMs: () => 0, monotonicMs: () => 0, log: () => {} })
@@ -24,7 +25,7 @@ export const loadJournal = (entries: ReadonlyArray<Entry>): number | string => {
       return Effect.succeed({ entries: all.slice(0, 5), more: all.length > 5 })
     }
   }
-  const maxMemory = new MaxMemory({ maxMemory: undefined, capacity: runner.readCapacity(), readLevel: () => 2 })
+  const maxMemory = new MaxMemory({ maxMemory: undefined, capacity: runner.readCapacity() })
   const replayer = new Replayer(store as never, run, maxMemory)
   return Effect.all([Layout.decodeOwner(find(Layout.ownerKey)), replayer.checkKeys, replayer.catchUp]).pipe(
     Effect.map(() => replayer.stats!.keys),
@@ -51,17 +52,20 @@ export const fuzz = (input: Buffer): boolean => {
 export const listSeeds = (): ReadonlyArray<Uint8Array> => {
   const runner = makeRunner()
   const send = (...messages: Array<ToOwner>) =>
-    runner.runBatch([[1, encodePacket(messages)]], { diskLimit: null, time: 1, storesReplies: true, voters: 1 })
+    runner.runBatch([[1, encodePacket(messages)]], { diskLimit: null, time: 1, voters: 1 })
       .effects!
   const execute = (...requests: Array<string>): Uint8Array =>
     send(...requests.map((request): ToOwner => ({ _tag: "Request", id: 1, texts: request.split(" ") })))
   const entry = (key: string, value: Uint8Array) => Buffer.from([keys.indexOf(key), value.length, ...value])
-  send({ _tag: "Open", id: 1, state: {} })
+  const greeting = send(sayHello("a"), { _tag: "Open", id: 1, state: {} })
   const first = execute("SET a 1 PX 9", "RPUSH l a b", "ZADD z 1 m", "HSET h f v", "SADD s m", "XADD x 1-1 f v")
   runner.startImage()
   const image = [...Layout.splitRecord(runner.sliceImage(4096)!, 40)]
   runner.cancelImage()
-  const log = [...Layout.splitRecord(first, 255), ...Layout.splitRecord(execute("LPOP l", "APPEND a bcdefgh"), 10)]
+  const log = [
+    ...Layout.splitRecord(Buffer.concat([greeting, first]), 255),
+    ...Layout.splitRecord(execute("LPOP l", "APPEND a bcdefgh"), 10)
+  ]
     .map((piece, i) => entry(Layout.logKey(i + 1), piece))
   return [
     Buffer.concat([...log, entry(Layout.ownerKey, Buffer.from(Layout.encodeOwner({ node: "n1" })))]),

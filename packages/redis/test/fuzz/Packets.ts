@@ -13,7 +13,8 @@ export const everyMessage: ReadonlyArray<ToOwner | ToReplica | Receipt> = [
     run: "a1",
     isRegistered: true,
     outageTimeoutMs: 30_000,
-    takesBinary: true,
+    clientBytes: 1024,
+    keepsSubscribers: true,
     delivered: [["b", 1, 2]]
   },
   { _tag: "Open", id, state: { name: "\xff\0", channels: ["c"] }, answered: 3 },
@@ -26,7 +27,7 @@ export const everyMessage: ReadonlyArray<ToOwner | ToReplica | Receipt> = [
   { _tag: "Leave" },
   { _tag: "Resign" },
   { _tag: "Receipt" },
-  { _tag: "Welcome", isSeamless: false, takesBinary: true },
+  { _tag: "Welcome", isSeamless: false, isGathering: true },
   { _tag: "Registration", outcome: "registered" },
   { _tag: "Roster", revision: 1, version: 2, members: ["n1"], closeSubscribers: true },
   { _tag: "Gap" },
@@ -37,7 +38,7 @@ export const everyMessage: ReadonlyArray<ToOwner | ToReplica | Receipt> = [
   { ...output, close: "now" },
   { ...output, hasGap: true },
   { ...output, published: [[0, 0, 2]] },
-  { ...output, state: null },
+  { ...output, state: { database: 1 } },
   { ...output, partial: { rest: {}, subscriptions: [["channels", "c", true]] } },
   { _tag: "Goodbye", states: [[id, { database: 2 }]] }
 ]
@@ -58,4 +59,4 @@ export const fuzz = (input: Buffer): boolean => {
 }
 
 export const listSeeds = (): Array<Uint8Array> =>
-  [[], everyMessage, ...everyMessage.map((one) => [one])].flatMap((all) => [encodePacket(all), encodePacket(all, true)])
+  [[], everyMessage, ...everyMessage.map((one) => [one])].map(encodePacket)

@@ -1,6 +1,5 @@
 /** A request of a living replica runs once and gets its reply, whatever happens to the owner (I161, I190). */
 import type { Entry } from "@distkv/core"
-import { atLevel, finishUpgrade, setLevel } from "@distkv/simulator/internal"
 import { assert, describe, it } from "vitest"
 import { maxLosses, maxStoredReplyBytes } from "../../src/connections/Limits.ts"
 import { EffectReader } from "../../src/keyspace/EffectCodec.ts"
@@ -214,19 +213,6 @@ it("an owner that resigns does not clear the doubt about an earlier one", () => 
 })
 
 describe("a missing reply is not taken for a request that never ran", () => {
-  it("if the owner was below level 2, even when the upgrade has finished since", () => {
-    const scene = begin(atLevel(1))
-    const { client, cluster, hold, other, owner, sim, third } = scene
-    hold("INCR a")
-    assert.isEmpty(readRuns(cluster, owner).all)
-    setLevel(sim, 2)
-    sim.call(owner, finishUpgrade)
-    sim.run(1000)
-    cluster.lanes.reset(other)
-    assert.isEmpty(awaitReplies(scene, client, 1))
-    assert.deepStrictEqual(cluster.ask(third, "GET a"), ["1"])
-  })
-
   it("if the journal has lost the run, while connections without a write go on", () => {
     const scene = begin()
     const { client, cluster, hold, other, owner, sim } = scene
@@ -250,25 +236,11 @@ describe("a missing reply is not taken for a request that never ran", () => {
   })
 })
 
-it("the replicas that are connected when the upgrade finishes are protected from then on", () => {
-  const scene = begin(atLevel(1))
-  const { client, hold, owner, sim } = scene
-  setLevel(sim, 2)
-  sim.call(owner, finishUpgrade)
-  sim.run(1000)
-  hold("INCR a")
-  sim.crash(owner)
-  assert.deepStrictEqual(awaitReplies(scene, client, 1), [1])
-})
-
-it("a pop that has blocked since before the finish is protected too", () => {
-  const scene = begin(atLevel(1))
+it("a pop that has blocked is protected too", () => {
+  const scene = begin()
   const { client, cluster, hold, owner, sim, third } = scene
   client.send("BLPOP jobs 0")
   sim.run(100)
-  setLevel(sim, 2)
-  sim.call(owner, finishUpgrade)
-  sim.run(1000)
   hold()
   cluster.ask(third, "RPUSH jobs one")
   sim.crash(owner)

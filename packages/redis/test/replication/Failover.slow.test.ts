@@ -1,5 +1,4 @@
 /** What clients see of a change of owner, and of their own limits. */
-import { atLevel } from "@distkv/simulator/internal"
 import { assert, it } from "vitest"
 import { maxUnreadBytes } from "../../src/connections/Limits.ts"
 import { encodeOwner, ownerKey } from "../../src/replication/Layout.ts"
@@ -19,17 +18,16 @@ it("databases, transactions, blocked reads and scripts outlast an owner that clo
   assert.deepStrictEqual(reader.replies, ["+OK", [["events", [["5-0", ["a", "b"]]]]]])
 })
 
-it("below level 2, a crash closes writers and subscribers, and the others go on without a new load", () => {
-  const { cluster, other, owner, sim } = begin({ ...atLevel(1), closeSubscribers: true })
+it("with closeSubscribers, a crash closes subscribers, and the others go on without a new load", () => {
+  const { cluster, other, owner, sim } = begin({ closeSubscribers: true })
   const clients = Array.from({ length: 4 }, () => cluster.connect(other))
   for (const client of clients) cluster.ask(client, "SELECT 1", "SET a 1")
   cluster.ask(clients[0]!, "SUBSCRIBE news")
   const loads = cluster.calls.reset
   sim.crash(owner)
-  clients[1]!.send("INCR a")
-  assert.deepStrictEqual(cluster.ask(clients[2]!, "GET a"), ["1"])
-  assert.deepStrictEqual(clients.map(({ isClosed }) => isClosed), [true, true, false, false])
-  assert.isEmpty(clients[1]!.replies)
+  assert.deepStrictEqual(cluster.ask(clients[1]!, "INCR a"), [2])
+  assert.deepStrictEqual(cluster.ask(clients[2]!, "GET a"), ["2"])
+  assert.deepStrictEqual(clients.map(({ isClosed }) => isClosed), [true, false, false, false])
   assert.strictEqual(cluster.calls.reset, loads)
 })
 

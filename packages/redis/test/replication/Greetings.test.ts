@@ -1,9 +1,6 @@
 /** What a replica has answered itself holds through any change of owner (I213). */
-import { assert, describe, it } from "vitest"
+import { assert, it } from "vitest"
 import { RemoteClient } from "../../src/connections/RemoteClient.ts"
-import { Runner } from "../../src/execution/Runner.ts"
-import type { ToOwner } from "../../src/forwarding/Messages.ts"
-import { encodePacket } from "../../src/forwarding/Packets.ts"
 import { beginCluster } from "../simulation/RedisCluster.ts"
 
 const changes: Readonly<Record<string, (scene: ReturnType<typeof beginCluster>) => void>> = {
@@ -34,28 +31,13 @@ it.for(Object.entries(changes))("a greeting holds if the owner %s before it has 
   assert.match(client.replies[0] as string, /name=new .* db=3 .* resp=3/)
 })
 
-describe("if the other side runs 0.6.0", () => {
-  it("a replica takes the state of a Goodbye only for a client that an owner has answered", () => {
-    const client = new RemoteClient(1, {}, { post: () => {}, takesRequests: () => true })
-    client.greet({ database: 3, name: "new", protocol: 3 })
-    client.add(["MULTI"])
-    client.takeState({ database: 0, name: "", protocol: 2 })
-    assert.include(client.state.read(), { database: 3, name: "new", protocol: 3 })
-    client.takeOutput({ _tag: "Output", id: 1, texts: ["+OK\r\n"], answered: 1, state: null })
-    client.takeState({ database: 3, transaction: { requests: [], refused: false } })
-    assert.isDefined(client.state.read().transaction)
-  })
-
-  it("an owner's Goodbye has only the states of such clients", () => {
-    const clocks = { elapsedMs: () => 0, monotonicMs: () => 0 }
-    const runner = new Runner({ maxMemory: 2 ** 28, policy: "noeviction", log: () => {}, ...clocks })
-    const messages: Array<ToOwner> = [
-      { _tag: "Hello", run: "run", isRegistered: false, outageTimeoutMs: 1000 },
-      { _tag: "Open", id: 1, state: {} },
-      { _tag: "Open", id: 2, state: {} },
-      { _tag: "Request", id: 2, texts: ["PING"] }
-    ]
-    runner.runBatch([[1, encodePacket(messages)]], { diskLimit: null, storesReplies: true, time: 0, voters: 1 })
-    assert.deepStrictEqual(runner.dismiss().get(1)!.map(([id]) => id), [2])
-  })
+it("a replica takes the state of a Goodbye only for a client that an owner has answered", () => {
+  const client = new RemoteClient(1, {}, { post: () => {}, takesRequests: () => true })
+  client.greet({ database: 3, name: "new", protocol: 3 })
+  client.add(["MULTI"])
+  client.takeState({ database: 0, name: "", protocol: 2 })
+  assert.include(client.state.read(), { database: 3, name: "new", protocol: 3 })
+  client.takeOutput({ _tag: "Output", id: 1, texts: ["+OK\r\n"], answered: 1 })
+  client.takeState({ database: 3, transaction: { requests: [], refused: false } })
+  assert.isDefined(client.state.read().transaction)
 })

@@ -53,14 +53,6 @@ it("nor are those that are still on their way when the write arrives", () => {
   assert.isBelow(measureLog().bytes, 200)
 })
 
-it("a replica of 0.6.0 gets its replies stored", () => {
-  const { awaitReplies, client, cluster, measureLog, sim } = begin({ previous: ["n1", "n2", "n3"] })
-  cluster.afterNextPiece((owner) => sim.crash(owner))
-  client.send("GET page", "INCR n")
-  assert.deepStrictEqual(awaitReplies(2), ["page", 1])
-  assert.isAbove(measureLog().bytes, page.length)
-})
-
 describe("if the owner crashes", () => {
   it("after the commit, the client gets the held replies, and then those of its later requests", () => {
     const { awaitReplies, client, cluster, measureLog, sim } = begin()

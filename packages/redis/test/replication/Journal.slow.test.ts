@@ -1,5 +1,4 @@
 import type { DistKv, Entry } from "@distkv/core"
-import { atLevel } from "@distkv/simulator/internal"
 import type { Effect } from "effect"
 import { assert, describe, it } from "vitest"
 import { imageKey, logKey, ownerKey, prefix } from "../../src/replication/Layout.ts"
@@ -60,9 +59,8 @@ it("reading and publishing write nothing", () => {
   assert.strictEqual(cluster.store("n1", (kv) => kv.status).commit, before)
 })
 
-// At level 2, the stored replies of the new log do not fit the old keys. At level 1, only its revisions differ.
-it.for([1, 2])("all replicas begin empty after the prefix was deleted, at level %i", (level) => {
-  const cluster = new RedisCluster(atLevel(level))
+it("all replicas begin empty after the prefix was deleted", () => {
+  const cluster = new RedisCluster()
   const owner = cluster.awaitOwner()
   cluster.ask(owner, "SET old 1")
   cluster.sim.run(1000)

@@ -1,5 +1,4 @@
 /** The limit of the keys among replicas whose containers differ. */
-import { atLevel, finishUpgrade, setLevel } from "@distkv/simulator/internal"
 import { assert, it } from "vitest"
 import type { MemoryGauge } from "../../src/execution/Runner.ts"
 import { MiB } from "../../src/protocol/Limits.ts"
@@ -47,7 +46,7 @@ it("a new store's default follows the container, never sinks, and rises once all
   assert.deepEqual(cluster.ask(survivor, "CONFIG GET maxmemory"), [["maxmemory", String(256 * MiB)]])
 })
 
-it("a store that has served under 0.5.0 keeps 256 MiB, and the option wins over every default", () => {
+it("a store whose owner record has no default keeps 256 MiB, and the option wins over every default", () => {
   const { cluster } = beginCluster({ nodes: 1, gauge: () => gaugeOf(512) })
   assert.deepEqual(readLimits(cluster), [78])
   cluster.store("n1", (kv) => kv.set(ownerKey, JSON.stringify({ version: 1, node: null, replicas: [] })))
@@ -65,17 +64,14 @@ it("a container below 512 MiB gets one warning", () => {
   assert.include(cluster.logged[0], "give it at least 512 MiB")
 })
 
-it("until level 2, the limit counts as 0.5.0 does, so that a rollback finds no more than it allows", () => {
-  const { cluster, owner, sim } = beginCluster({ ...atLevel(1), maxMemory: 5000 })
+it("the limit counts small values as packed, and INFO agrees with the status", () => {
+  const { cluster, owner } = beginCluster({ maxMemory: 5000 })
   const fill = (): unknown => {
     cluster.ask(owner, ...Array.from({ length: 40 }, (_, i) => `HSET h${i + 10} a 1`))
     const [keys, info] = cluster.ask(owner, "DBSIZE", "INFO memory")
     assert.include(info, `used_memory:${cluster.find(owner)!.readStatus().usedMemory}\r`)
     return keys
   }
-  assert.equal(fill(), 11)
-  setLevel(sim, 2)
-  sim.call(owner, finishUpgrade)
   assert.equal(fill(), 26)
 })
 

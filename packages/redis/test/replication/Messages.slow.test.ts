@@ -5,8 +5,8 @@ import { decodePacket, encodePacket } from "../../src/forwarding/Packets.ts"
 import { beginCluster, type RedisCluster, type SimClient } from "../simulation/RedisCluster.ts"
 
 /** The owner is n1, the publisher's replica n2, and the subscribers' ones are n3 and n4. */
-const begin = (previous: ReadonlyArray<string> = []) => {
-  const { cluster, sim } = beginCluster({ nodes: 5, previous })
+const begin = () => {
+  const { cluster, sim } = beginCluster({ nodes: 5 })
   cluster.store("n1", (kv) => kv.transferLeadership("n1"))
   assert.strictEqual(cluster.awaitOwner(), "n1")
   const publisher = cluster.connect("n2")
@@ -68,22 +68,15 @@ it("the next owner learns from the replicas what they have got", () => {
   assert.deepStrictEqual(listGot(), ["1,2", "1,2", "1,2"])
 })
 
-it.for(
-  [
-    ["a subscriber", "n4", ["1,2", "1,2", "1"]],
-    ["the publisher", "n2", ["1", "1", "1"]]
-  ] as const
-)("nothing is repeated for %s on a replica of 0.6.0", ([, id, expected]) => {
-  const { listGot, publishInDoubt } = begin([id])
+// fails-with: redis-announces-no-offers, redis-announces-no-ids, redis-announces-no-stored-replies
+it("both sides announce the fields without which a node of 0.9.0 falls back to other forms", () => {
+  const { cluster, publishInDoubt } = begin()
+  const last = new Map<string, object>()
+  intercept(cluster, "n2", (message) => (last.set(message._tag, message), message))
   publishInDoubt(["PUBLISH news 1"], ["PUBLISH news 2"])
-  assert.deepStrictEqual(listGot(), [...expected])
-})
-
-it("nor after an owner that gave no ids", () => {
-  const { cluster, listGot, publishInDoubt } = begin()
-  intercept(cluster, "n2", (message) => message._tag === "Welcome" ? { ...message, givesIds: undefined } : message)
-  publishInDoubt(["PUBLISH news 1"], ["PUBLISH news 2"])
-  assert.deepStrictEqual(listGot(), ["1", "1", "1"])
+  assert.include(last.get("Welcome"), { storesReplies: true, givesIds: true, takesBinary: true })
+  assert.include(last.get("Hello"), { takesPublished: true, takesBinary: true, holdsReplies: true })
+  assert.include(last.get("Open"), { inDoubt: 3, withoutIds: 0 })
 })
 
 it.for(["is connected", "is away"])("ids are forgotten, except those in doubt of a replica that %s", (where) => {
@@ -96,7 +89,7 @@ it.for(["is connected", "is away"])("ids are forgotten, except those in doubt of
   assert.deepStrictEqual(listGot(), ["1", "1", "1"])
   let kept = Infinity
   intercept(cluster, "n3", (message) => {
-    if (message._tag === "Hello") kept = message.delivered!.length
+    if (message._tag === "Hello") kept = message.delivered.length
     return message
   })
   assert.isAtMost(kept, 64)

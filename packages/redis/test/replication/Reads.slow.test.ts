@@ -1,7 +1,6 @@
 /** What a read costs, what it waits for, and that it is never stale (decision 34). */
 import { DistKv } from "@distkv/core"
 import { defaultSimSettings } from "@distkv/simulator"
-import { atLevel } from "@distkv/simulator/internal"
 import { Effect } from "effect"
 import { assert, describe, it } from "vitest"
 import { beginCluster, type Plain, type RedisCluster, type RedisClusterOptions } from "../simulation/RedisCluster.ts"
@@ -186,13 +185,6 @@ describe("while a commit is held back", () => {
     sim.run(100)
     assert.deepStrictEqual([writer.replies, second.replies, far.replies], [["+PONG"], ["1"], []])
     assert.equal(cluster.calls.runReads, before)
-  })
-
-  it("a client of a replica of 0.5.0 is answered too", () => {
-    const { far, sim } = holdWrite("SET a 2", { ...atLevel(1), older: ["n1", "n2", "n3"] })
-    far.send("GET b")
-    sim.run(100)
-    assert.deepStrictEqual(far.replies, ["1"])
   })
 
   it("a read that was answered stays right when the batch is retracted", () => {

@@ -1,6 +1,5 @@
 /** An owner whose disk stalls loses the keys, and one that is merely slow hands them over gracefully. */
 import { isFull, listSeeds } from "@distkv/harness"
-import { atLevel } from "@distkv/simulator/internal"
 import { assert, it } from "vitest"
 import { ampleRoom } from "../../src/state/Capacity.ts"
 import { beginCluster, type RedisCluster } from "../simulation/RedisCluster.ts"
@@ -92,15 +91,6 @@ it("a follower's stalled disk delays no hand-over, and it finds the owner again 
   cluster.lanes.reset(third)
   assert.isBelow(count(cluster, sim.ids, 2000), 1000)
   assert.deepStrictEqual(readOwners(cluster), [other, other, other])
-})
-
-it("below level 2, the leader waits for the stalled owner, so that no connection is closed", () => {
-  const { cluster, owner, sim } = beginCluster({ ...atLevel(1), settings })
-  count(cluster, sim.ids, 300)
-  stall(cluster, owner)
-  sim.world.after(4000, () => sim.mend())
-  assert.isAbove(count(cluster, sim.ids, 5000), 1500)
-  assert.notMatch(cluster.logged.join(), /no progress/)
 })
 
 const pace = { bytesPerMs: Infinity }

@@ -97,7 +97,7 @@ describe("a subscriber is closed", () => {
 })
 
 it.for([undefined, false])(
-  "a store that has served under 0.6.0 closes them, unless the option is false: %s",
+  "a store whose owner record has no default closes them, unless the option is false: %s",
   (option) => {
     const { cluster, other, owner, sim, third } = beginCluster(option === undefined ? {} : { closeSubscribers: option })
     cluster.store(owner, (kv) => kv.set(ownerKey, JSON.stringify({ version: 1, node: null, replicas: [] })))

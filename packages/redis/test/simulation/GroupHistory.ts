@@ -15,19 +15,14 @@ export class GroupHistory {
   readonly #acknowledged = new Map<string, boolean>()
   /** The reads whose replies nobody has got. */
   #openReads = 0
-  #hasGroup: boolean
 
   constructor(stage: Stage, via: string) {
     this.#stage = stage
-    this.#hasGroup = stage.cluster.ask(via, "SELECT 3", create)[1] === "+OK"
+    stage.expect("I195", stage.cluster.ask(via, "SELECT 3", create)[1] === "+OK", "the group was not created")
   }
 
   *consume(consumer: string): Program {
     const { expect } = this.#stage
-    // Below level 2, the group cannot be created yet.
-    if (!this.#hasGroup) {
-      return void (this.#hasGroup = /OK|BUSYGROUP/.test(String((yield [create])[0])) || this.#hasGroup)
-    }
     this.#openReads++
     const [reply] = yield [`XREADGROUP GROUP group ${consumer} COUNT 5 BLOCK 500 STREAMS log >`]
     this.#openReads--
@@ -48,7 +43,6 @@ export class GroupHistory {
 
   check(via: string): void {
     const { cluster, expect } = this.#stage
-    if (!this.#hasGroup) return
     const [, groups, rows] = cluster.ask(via, "SELECT 3", "XINFO GROUPS log", "XPENDING log group - + 100000")
     const lastId = (groups as [Array<string>])[0][7]
     const read = (cluster.ask(via, "SELECT 3", `XRANGE log - ${lastId}`)[1] as Entries).map(([id]) => id)

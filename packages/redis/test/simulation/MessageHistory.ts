@@ -53,7 +53,7 @@ export class MessageHistory {
 
   /** `tokens` are those of the committed transactions, in their order. */
   check(tokens: ReadonlyArray<string>): void {
-    const { cluster: { options }, expect } = this.#stage
+    const { expect } = this.#stage
     const places = new Map(tokens.map((token, i) => [token, i + 1]))
     for (const ofReplica of Map.groupBy(this.#subscribers, ({ replica }) => replica).values()) {
       const got = ofReplica.flatMap(({ kind, messages }) => messages.map(({ text }) => `${kind} ${text}`))
@@ -61,29 +61,24 @@ export class MessageHistory {
     }
     for (const { client, kind, messages } of this.#subscribers) {
       if (kind === "news" || kind === "shard") {
-        this.#checkOrder("I164", messages, (text) => places.get(text) ?? NaN, false)
+        this.#checkOrder("I164", messages, (text) => places.get(text) ?? NaN)
         const last = messages.at(-1)?.text
         expect("I164", client.isClosed || last === undefined || last === tokens.at(-1), `none has come after ${last}`)
       }
       if (kind !== "numbered") continue
       for (const ofPublisher of Map.groupBy(messages, ({ text }) => text.split(":")[0]).values()) {
-        this.#checkOrder("I215", ofPublisher, (text) => Number(text.split(":")[1]), options.previous !== undefined)
+        this.#checkOrder("I215", ofPublisher, (text) => Number(text.split(":")[1]))
       }
     }
   }
 
   /** Messages may be missing only where the subscriber has stayed connected through the loss of an owner. */
-  #checkOrder(
-    invariant: string,
-    all: ReadonlyArray<Message>,
-    toNumber: (text: string) => number,
-    mayLose: boolean
-  ): void {
+  #checkOrder(invariant: string, all: ReadonlyArray<Message>, toNumber: (text: string) => number): void {
     const { cluster: { options }, expect } = this.#stage
     for (const [i, { losses, text }] of all.entries()) {
       const before = all[i - 1]
       const step = toNumber(text) - (before === undefined ? 0 : toNumber(before.text))
-      const maySkip = mayLose || before === undefined || (losses > before.losses && options.closeSubscribers !== true)
+      const maySkip = before === undefined || (losses > before.losses && options.closeSubscribers !== true)
       expect(invariant, maySkip ? step >= 1 : step === 1, `a subscriber has got ${text} after ${before?.text}`)
     }
   }

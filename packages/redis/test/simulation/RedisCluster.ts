@@ -18,16 +18,11 @@ import type { JournalSizes } from "../../src/replication/Parts.ts"
 import type { EvictionPolicy } from "../../src/state/EngineOptions.ts"
 import { callThroughMailbox } from "./callThroughMailbox.ts"
 import { ChannelWatch } from "./ChannelWatch.ts"
-import { actAsOlder, knownTo050, knownTo060 } from "./OlderReplica.ts"
 import { type Host, SimLanes } from "./SimLanes.ts"
 
 export interface RedisClusterOptions extends SimClusterOptions, Partial<JournalSizes> {
   /** The nodes that lack the option `redis`. */
   readonly without?: ReadonlyArray<string>
-  /** The nodes whose clients reach the owner as in version 0.5.0. That needs level 1. */
-  readonly older?: ReadonlyArray<string>
-  /** The same for version 0.6.0. */
-  readonly previous?: ReadonlyArray<string>
   readonly stop?: Partial<StopOptions>
   readonly outageTimeoutMs?: number
   readonly closeSubscribers?: boolean
@@ -201,8 +196,6 @@ export class RedisCluster {
       const { nodeId: id } = yield* kv.status
       if (without.includes(id)) return
       const [host, channels] = [this.sim.node(id).host!, new Channels()]
-      if (options.older?.includes(id) === true) actAsOlder(channels, knownTo050)
-      if (options.previous?.includes(id) === true) actAsOlder(channels, knownTo060)
       this.watches.set(
         id,
         new ChannelWatch(channels, (text) => this.sim.world.violate("I217", `${text} was sent again`))
@@ -224,14 +217,12 @@ export class RedisCluster {
         confirmClose: () => findNodeCalls(kv)!.confirmClose!(),
         ...options.stop
       }
-      const readLevel = (): number => findNodeCalls(kv)!.readLevel()
       const findInstantReads = () => findNodeCalls(kv)!.instantReads
       const backend = this.#interceptBackend(id, kv, Effect.runForkWith(yield* Effect.context()))
       const parts = {
         findBackend: () => backend,
         channels,
         run,
-        readLevel,
         findHistorySpace: () => findNodeCalls(kv)!.historySpace,
         findInstantReads,
         wallMs: () => Math.floor(clock.currentTimeMillisUnsafe())

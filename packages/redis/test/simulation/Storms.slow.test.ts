@@ -2,7 +2,7 @@
 import { DistKv } from "@distkv/core"
 import { isFull, listSeeds } from "@distkv/harness"
 import { defaultSimSettings, makePrng, type Prng } from "@distkv/simulator"
-import { atLevel, ClosedLinks, finishUpgrade, setLevel } from "@distkv/simulator/internal"
+import { ClosedLinks } from "@distkv/simulator/internal"
 import { Effect } from "effect"
 import { assert, it } from "vitest"
 import { RedisCluster, type RedisClusterOptions } from "./RedisCluster.ts"
@@ -163,9 +163,7 @@ const shapes: ReadonlyArray<readonly [string, Shape]> = [
   ["three voters and a learner", { nodes: 4, learners: 1 }],
   ["one voter and two learners", { nodes: 3, learners: 2 }],
   ["five voters", { nodes: 5 }],
-  ["read leases", { nodes: 3, settings: { ...defaultSimSettings, clockDrift: 0.1 } }],
-  ["a replica of 0.5.0", { nodes: 3, ...atLevel(1), older: ["n2"] }],
-  ["a replica of 0.6.0", { nodes: 3, previous: ["n2"] }]
+  ["read leases", { nodes: 3, settings: { ...defaultSimSettings, clockDrift: 0.1 } }]
 ]
 
 it.for(listSeeds(isFull ? 80 : shapes.length).map((seed) => [seed, ...shapes[seed % shapes.length]!] as const))(
@@ -174,7 +172,7 @@ it.for(listSeeds(isFull ? 80 : shapes.length).map((seed) => [seed, ...shapes[see
   ([seed, , shape]) => {
     const [cluster, workload, random] = begin(seed, { without: [], ...shape })
     const ofLinks = ["isolate", "isolate", "cutOneWay", "delayCommits", "loseReplies", "transfer", "changeVoters"]
-    workload.mustStayOpen = shape.older === undefined
+    workload.mustStayOpen = true
     play(cluster, workload, random, ["pause", "killAfterCommit", "killThread", ...shape.nodes === 1 ? [] : ofLinks])
     assertOutcome(cluster, workload)
   }
@@ -199,19 +197,6 @@ it.for(listSeeds(isFull ? 40 : 1))("seed %i: stalled owners lose nothing (I190)"
   cluster.sim.until("a deposed owner (I208)", () => cluster.logged.some((line) => line.includes("no progress")), 5000)
   cluster.sim.run(random.pick([0, 5, 50, 500]))
   play(cluster, workload, random, [random.pick(["hangDisk", "transfer", "resetLanes", "killAfterCommit", "pause"])])
-  assertOutcome(cluster, workload)
-})
-
-it.for(listSeeds(isFull ? 40 : 1))("seed %i: an upgrade finishes among faults (I161)", { timeout: 600_000 }, (seed) => {
-  const [cluster, workload, random] = begin(seed, atLevel(1))
-  const { sim } = cluster
-  const finishes = Effect.eventually(Effect.delay(finishUpgrade, 100))
-  setLevel(sim, 2)
-  sim.world.after(
-    random.between(0, 6000),
-    () => sim.ids.forEach((id) => cluster.find(id) && sim.node(id).fork(finishes))
-  )
-  play(cluster, workload, random, ["killAfterCommit", "killTwice", "loseReplies", "loseReplies", "transfer"])
   assertOutcome(cluster, workload)
 })
 

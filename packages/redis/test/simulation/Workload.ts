@@ -47,14 +47,14 @@ export class Workload {
     this.#group = new GroupHistory(stage, first)
     this.#messages = new MessageHistory(stage)
     cluster.ask(first, "SELECT 5", `SET page ${page}`)
-    const hasLevel2 = cluster.ask(first, "CONFIG SET notify-keyspace-events Eg")[0] === "+OK"
+    cluster.ask(first, "CONFIG SET notify-keyspace-events Eg")
     for (const id of cluster.sim.ids) {
       this.#keepRunning(id, () => this.#write())
       this.#keepRunning(id, () => this.#all.read())
       this.#keepRunning(id, () => this.#side.read(), 40)
       this.#keepRunning(id, () => this.#side.append(`t${++this.#tokens}`), 800)
       this.#keepRunning(id, () => this.#group.consume(id), 400)
-      if (hasLevel2) { for (const kind of ["shard", "events"] as const) this.#keepRunning(id, kind) }
+      for (const kind of ["shard", "events"] as const) this.#keepRunning(id, kind)
       this.#keepRunning(id, () => this.#move())
       this.#keepRunning(id, () => this.#expire())
       this.#keepRunning(id, () => this.#count(), 400)

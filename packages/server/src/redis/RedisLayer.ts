@@ -87,10 +87,9 @@ export const withRedis = <Services>(
       isEphemeral: (settings?.ephemeral ?? options.ephemeral) === true
     }
     const outageTimeoutMs = Duration.toMillis(plan.outageTimeout)
-    const readLevel = (): number => findNodeCalls(kv)?.readLevel() ?? 0
     const findInstantReads = () => findNodeCalls(kv)?.instantReads
     const findHistorySpace = () => findNodeCalls(kv)?.historySpace
-    const ofNode = { readLevel, findBackend, findHistorySpace, findInstantReads }
+    const ofNode = { findBackend, findHistorySpace, findInstantReads }
     const memory = { budget, capacity, maxMemory, machineBytes: totalmem() }
     const parts = { ...memory, ...ofNode, channels, run, wallMs: () => Date.now() }
     const forClients = { stop, outageTimeoutMs, closeSubscribers: plan.closeSubscribers }

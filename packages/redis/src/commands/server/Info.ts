@@ -32,7 +32,7 @@ const describeMemory: Section = ({ server: { activity, keyspace, memory, options
     ...withHuman("used_memory_rss", rss),
     ...withHuman("used_memory_peak", Math.max(activity.peakBytes, memory.used)),
     number_of_cached_scripts: keyspace.scripts.size,
-    ...withHuman("maxmemory", memory.limit.maxMemory),
+    ...withHuman("maxmemory", memory.maxMemory),
     maxmemory_policy: options.policy,
     mem_fragmentation_ratio: (rss / Math.max(memory.used, MiB)).toFixed(2)
   }

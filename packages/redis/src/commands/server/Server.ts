@@ -22,7 +22,7 @@ const readSlowLog: Handler = ({ server }, args) => {
 const countCopies: Handler = ({ now, server }, [replicas, timeout]) => {
   toInteger(replicas)
   timeoutAfter(toInteger(timeout, "timeout is not an integer or out of range"), now)
-  return Math.floor(server.cluster.voters / 2)
+  return Math.floor(server.voters / 2)
 }
 
 const describeCommands: Handler = ({ server: { table: { commands } } }, names) => {

@@ -23,7 +23,7 @@ const listSettings = (server: ServerState): Record<string, string> => ({
   "latency-monitor-threshold": "0",
   "latency-tracking": "no",
   "lua-time-limit": String(server.timeLimit.ms),
-  "maxmemory": String(server.memory.limit.maxMemory),
+  "maxmemory": String(server.memory.maxMemory),
   "maxmemory-policy": server.options.policy,
   "notify-keyspace-events": formatEventClasses(server.notifications.classes),
   "proto-max-bulk-len": String(server.budget.request.argumentBytes),
@@ -45,7 +45,7 @@ const getSettings: Handler = ({ server }, patterns) => {
 
 /** Checks a value, and returns the function that sets it, if it changes anything. */
 const prepareSetting = ({ db, server }: Client, name: string, value: Bytes): (() => unknown) | undefined => {
-  const { activity, keyspace, notifications } = server
+  const { activity, keyspace } = server
   const refuse = (reason: string): never =>
     fail(`CONFIG SET failed (possibly related to argument '${name}') - ${reason}`)
   const toNumber = (min: number, max: number): number => {
@@ -55,10 +55,7 @@ const prepareSetting = ({ db, server }: Client, name: string, value: Bytes): (()
   if (name === "notify-keyspace-events") {
     const classes = parseEventClasses(value) ??
       refuse("Invalid event class character. Use 'Ag$lshzxeKEtd', since distkv has no classes m and n.")
-    if (classes === keyspace.eventClasses || (!server.cluster.hasLevel2 && classes === notifications.classes)) {
-      return undefined
-    }
-    server.requireLevel2("The option redis.notifyKeyspaceEvents works now, but this setting")
+    if (classes === keyspace.eventClasses) return undefined
     return () => db.change(["setEventClasses", classes])
   }
   if (name === "slowlog-log-slower-than") {

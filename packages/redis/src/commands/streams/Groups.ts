@@ -45,9 +45,8 @@ const parseOptions = (args: Args, subcommand: "CREATE" | "SETID"): { createsKey:
   return parsed
 }
 
-const create: Handler = ({ db, server }, args) => {
+const create: Handler = ({ db }, args) => {
   const [key, name, id] = args
-  server.requireLevel2("Consumer groups")
   const { createsKey, entriesRead } = parseOptions(args, "CREATE")
   const stream = db.get(key, "stream")
   if (stream === undefined && !createsKey) requireKey()

@@ -17,7 +17,10 @@ export const findCitedVariants = (
   return new Set(citations.flatMap((citation) => {
     const paths = files.filter((path) => `/${path}`.endsWith(`/${citation}`))
     const found = variants.filter(({ commands }) =>
-      commands.some((command) => command === citation || command.split(" ").some((word) => paths.includes(word)))
+      commands.some((command) =>
+        command.split(" --only ")[0] === citation || command === citation ||
+        command.split(" ").some((word) => paths.includes(word))
+      )
     )
     if (found.length > 0 || paths.some((path) => !path.endsWith(".long.test.ts"))) return found
     throw new Error(`a guarantee cites ${citation}, which is in neither the gate nor the queue`)

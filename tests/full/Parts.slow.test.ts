@@ -23,7 +23,7 @@ it("runs the cited tests, and all upgrades and rollbacks, in each round", () => 
   const round = planRound(parts, { runs, hasChanged: () => false }).map(({ variant }) => variant)
   const wanted = variants.filter(({ commands, name }) =>
     ["chaos-flood", "extended-misuse"].includes(name) ||
-    (!name.startsWith("mutants-") && /upgrade|rollback|0\.6\.0/.test(`${name} ${commands.join()}`))
+    (!name.startsWith("mutants-") && /upgrade|rollback/.test(`${name} ${commands.join()}`))
   )
   expect(wanted.length).toBeGreaterThan(15)
   expect(round).toEqual(expect.arrayContaining(wanted))

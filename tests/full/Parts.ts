@@ -48,7 +48,7 @@ const cited = findCitedVariants(
 
 const findPriority = (variant: Variant): Part["priority"] => {
   if (cited.has(variant)) return "cited"
-  const runsOlderRelease = /^npm run (mixed|chaos) .*(upgrade|rollback|\d\.\d+\.\d)/
+  const runsOlderRelease = /^npm run (mixed |chaos .*(upgrade|rollback))/
   return variant.commands.some((command) => runsOlderRelease.test(command)) ? "compatibility" : undefined
 }
 

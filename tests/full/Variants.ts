@@ -2,13 +2,15 @@
  * Everything that the queue can run. A variant should take about ten minutes, except for the soaks and the emulated
  * ones. `Parts.ts` says which of them take turns.
  */
-import { releases, repository, system } from "@distkv/harness"
+import { repository, system } from "@distkv/harness"
 import { existsSync, readFileSync } from "node:fs"
 import { basename, join } from "node:path"
+import { scenarios as clientScenarios } from "../chaos/client/Scenarios.ts"
 import { scenarios as diskScenarios } from "../chaos/disks/Scenarios.ts"
 import { scenarios as platformScenarios } from "../chaos/platforms/Scenarios.ts"
 import { scenarios as serviceScenarios } from "../chaos/service/Scenarios.ts"
 import { scenarios as sizeScenarios } from "../chaos/size/Scenarios.ts"
+import { lastRelease, supportedReleases } from "../chaos/upgrades/Releases.ts"
 import { targets } from "../fuzz/Targets.ts"
 import { readMutants } from "../mutants/list.mjs"
 import { findPlays } from "../simulation/scenarios/tests.mjs"
@@ -129,8 +131,9 @@ const chaosNeeds: Readonly<Record<string, ReadonlyArray<string>>> = {
   "size ten-million": ["46 GB of disk"]
 }
 
-/** The commands whose scenarios are too many for one variant, and the number for each slice. */
+/** The commands whose scenarios are chosen by name, and the most for one variant. */
 const chaosSlices = new Map([
+  ["client", { names: [...clientScenarios.keys()], size: clientScenarios.size }],
   ["disks", { names: [...diskScenarios.keys()], size: 1 }],
   ["size", { names: [...sizeScenarios.keys()], size: 1 }],
   ["platforms", { names: [...platformScenarios.keys()], size: 4 }]
@@ -148,7 +151,13 @@ const chaos = chaosCommands.flatMap((command) => {
     return { ...variant, minutes: chaosMinutes[command] ?? 10 }
   }
   const slices = chaosSlices.get(command)
-  return slices === undefined ? make([]) : divide(slices.names, slices.size, make)
+  if (slices === undefined) return make([])
+  // Each upgrade has a variant of its own, which runs in every round.
+  const upgrades = slices.names.filter((name) => name.includes("upgrade"))
+  return [
+    ...divide(slices.names.filter((name) => !upgrades.includes(name)), slices.size, make),
+    ...upgrades.map((name): Variant => ({ ...make([name]), name: `${command}-${name}`, minutes: 4 }))
+  ]
 })
 
 /** The scenarios of jobs run together. */
@@ -213,11 +222,13 @@ export const variants: ReadonlyArray<Variant> = [
   ...allSeedsOfExplore,
   ...targets.map(({ name }) => makeVariant(`fuzz-${name}`, `fuzz ${name}`)),
   ...mutants,
-  ...[...releases.keys()].map((old) => makeVariant(`upgrade-${old}`, `mixed --old ${old}`)),
+  ...supportedReleases.map((old) => makeVariant(`upgrade-${old}`, `mixed --old ${old}`)),
+  makeVariant("upgrade-unfinished", "mixed --unfinished"),
+  makeVariant("upgrade-refused", "mixed --refused"),
   ...chaos,
   ...services,
   { ...makeChaosVariant("soak-service", "service --minutes 60 --container 512"), minutes: 65 },
-  makeVariant("meter", `bench meter --against ${[...releases.keys()].at(-1)!} --again`, "valgrind"),
+  makeVariant("meter", `bench meter --against ${lastRelease} --again`, "valgrind"),
   { ...makeVariant("overload", "bench overload --rows client,embedded,http", "root", "idle"), minutes: 32 },
   makeVariant("judges", "judges", "idle", "micromamba"),
   makeVariant("runtimes", "runtimes"),

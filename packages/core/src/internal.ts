@@ -24,7 +24,7 @@ export { trackHandle } from "./domain/calls/OpenHandles.ts"
 export { describeThrown, isByteArray, isError } from "./domain/calls/Realms.ts"
 export { Command, commandKind, type CommandOf, KeyRange } from "./domain/Command.ts"
 export { isBound, keyRule, maxBoundBytes } from "./domain/Entry.ts"
-export { ownLevel, toLevelField } from "./domain/Features.ts"
+export { ownLevel, releaseOfLevel, toLevelField } from "./domain/Features.ts"
 export { linkReach, placeAfter } from "./domain/HistoryEvent.ts"
 export {
   formatHostPort,

@@ -31,7 +31,7 @@ const demand = async (ending: Promise<Ended>): Promise<string> => {
 }
 
 const makeWriters = (url: string, { current, directory, release }: TrialSetup): Readonly<Record<string, Writer>> => ({
-  "the client of 0.8.0": (key, value) => runNode(join(release!.directory, "oldWriter.ts"), url, key, value),
+  "the client of the last release": (key, value) => runNode(join(release!.directory, "oldWriter.ts"), url, key, value),
   "distkv set": (key, value) => runNode(current.program, "set", key, value, "--endpoint", url),
   "distkv import": (key, value) => {
     const file = join(directory, "keys.json")

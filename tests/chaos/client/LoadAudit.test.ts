@@ -41,11 +41,3 @@ it.each<[string, Partial<LoadRecord>]>([
 ])("finds that %s", (text, changes) => {
   expect(audit(changes)).toEqual([expect.stringContaining(text)])
 })
-
-it("excuses only unknown outcomes, and only of the calls that cannot be repeated", () => {
-  const countProblems = (name: string, error: string) =>
-    auditLoad({ ...sound, failed: [{ name, at: 1, ms: 2, error }] }, String, ["revoke"]).length
-  expect(countProblems("revoke", "OutcomeUnknown: reset")).toBe(0)
-  expect(countProblems("revoke", "LeaseNotFound: gone")).toBe(1)
-  expect(countProblems("set", "OutcomeUnknown: reset")).toBe(1)
-})

@@ -26,13 +26,6 @@ const auditWatch = ({ failed, watched, written }: LoadRecord): ReadonlyArray<str
   ]
 }
 
-/** The failed calls, without unknown outcomes of the calls that are named `unrepeatable`. */
-export const selectFailures = (
-  { failed }: LoadRecord,
-  unrepeatable: ReadonlyArray<string>
-): ReadonlyArray<FailedCall> =>
-  failed.filter(({ error, name }) => !(unrepeatable.includes(name) && error.startsWith("OutcomeUnknown")))
-
 /** One line for each fault and kind of error. */
 const listFailures = (failed: ReadonlyArray<FailedCall>, describeTime: DescribeTime): ReadonlyArray<string> =>
   [...Map.groupBy(failed, ({ at, error, ms }) => `${describeTime(at + ms)}: ${error.split(":")[0]}`)]
@@ -43,14 +36,10 @@ const listFailures = (failed: ReadonlyArray<FailedCall>, describeTime: DescribeT
     })
 
 /** Returns the problems: failed calls, lost and doubled writes, gaps and repetitions in the watch. */
-export const auditLoad = (
-  record: LoadRecord,
-  describeTime: DescribeTime,
-  unrepeatable: ReadonlyArray<string> = []
-): ReadonlyArray<string> => [
+export const auditLoad = (record: LoadRecord, describeTime: DescribeTime): ReadonlyArray<string> => [
   ...record.counters.flatMap(auditCounter),
   ...auditWatch(record),
   ...record.wrong.slice(0, 5).map(({ at, message }) => `${describeTime(at)}: ${message}`),
   ...record.leftLeases > 0 && record.failed.length === 0 ? [`${record.leftLeases} grants were doubled`] : [],
-  ...listFailures(selectFailures(record, unrepeatable), describeTime)
+  ...listFailures(record.failed, describeTime)
 ]

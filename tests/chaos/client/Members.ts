@@ -32,7 +32,7 @@ interface Outage {
 /** Call it before the nodes start. */
 export const embedNodes = (nodes: Nodes, { directory }: Project, ...flags: ReadonlyArray<string>): void =>
   nodes.all.forEach((node, i) => {
-    const setup: LoadSetup = { endpoints: [], token: undefined, number: 10 + i, isBasic: false }
+    const setup: LoadSetup = { endpoints: [], token: undefined, number: 10 + i }
     node.program = [process.execPath, join(directory, "member.ts"), JSON.stringify(setup), ...flags]
     node.hasIpc = true
   })

@@ -25,7 +25,7 @@ export interface ClusterNode {
 
 export interface NodesOptions {
   readonly program: string
-  /** Nodes of 0.1.0 serve only loopback, and its client has no tokens. */
+  /** Callers on loopback need no tokens. */
   readonly isOnLoopback?: boolean | undefined
   /** The first node gets a file system of its own. */
   readonly hasSmallDisk?: boolean | undefined
@@ -38,6 +38,7 @@ export interface NodesOptions {
 interface ClusterJson {
   readonly leader: string | null
   readonly term: string
+  readonly upgrade?: { readonly rollbackTo: string }
   readonly members: ReadonlyArray<{ readonly voter: boolean }>
 }
 
@@ -88,6 +89,22 @@ export class Nodes {
 
   async kill({ child }: ClusterNode): Promise<void> {
     if (child !== undefined) await end(child)
+  }
+
+  /** Stops a node in order, starts it with another `distkv.mjs`, and waits until the cluster is whole. */
+  async update(node: ClusterNode, program: string): Promise<void> {
+    await end(node.child!, "SIGTERM")
+    node.program = [process.execPath, program]
+    await this.start(node)
+    await this.waitUntilWhole()
+  }
+
+  /** Waits until the status names this release as the way back, or none. */
+  async awaitWayBack(release: string | undefined): Promise<void> {
+    await until(`the way back is ${release ?? "none"}`, patienceMs, async () => {
+      const { upgrade }: ClusterJson = JSON.parse(await this.call(this.all[0]!, "/v1/cluster"))
+      return upgrade?.rollbackTo === release || undefined
+    }, 100)
   }
 
   isRunning({ child }: ClusterNode): boolean {

@@ -2,14 +2,12 @@
 import { checkOut, repository } from "@distkv/harness"
 import { execFileSync } from "node:child_process"
 import { cpSync, mkdirSync, readdirSync, readFileSync, realpathSync, symlinkSync, writeFileSync } from "node:fs"
-import { join } from "node:path"
+import { join, resolve } from "node:path"
 
 export interface Project {
   readonly directory: string
   /** Its `distkv.mjs`. */
   readonly program: string
-  /** The file name of its load. */
-  readonly load: string
 }
 
 const createProject = (directory: string, programs: string = join(import.meta.dirname, "programs")): void => {
@@ -19,14 +17,18 @@ const createProject = (directory: string, programs: string = join(import.meta.di
 
 /** Packs a checkout as for a release, and returns the tarball of `distkv`. */
 export const packCheckout = (directory: string, root: string = repository): string => {
-  execFileSync(process.execPath, [join(root, "scripts", "pack.mjs"), "--to", directory], {
-    cwd: root,
-    stdio: ["ignore", "ignore", 2]
-  })
+  const script = join(root, "scripts", "pack.mjs")
+  // A checkout that knows this flag would otherwise also pack eight packages that no run installs.
+  const flags = readFileSync(script, "utf8").includes("--no-parts") ? ["--no-parts"] : []
+  execFileSync(process.execPath, [script, "--to", directory, ...flags], { cwd: root, stdio: ["ignore", "ignore", 2] })
   const name = readdirSync(directory).find((one) => /^distkv-\d.*\.tgz$/.test(one))
   if (name === undefined) throw new Error(`packing left no tarball of distkv in ${directory}`)
   return join(directory, name)
 }
+
+/** The tarball of a release: the one in the folder `given`, or else one that is packed from the git history. */
+export const packRelease = (directory: string, version: string, given: string | undefined): string =>
+  given === undefined ? packCheckout(directory, checkOut(version).root) : resolve(given, `distkv-${version}.tgz`)
 
 export const installTarball = (
   directory: string,
@@ -42,26 +44,25 @@ export const installTarball = (
     env,
     stdio: ["ignore", "ignore", 2]
   })
-  return { directory, program: realpathSync(join(directory, "node_modules", ".bin", "distkv")), load: "load.ts" }
+  return { directory, program: realpathSync(join(directory, "node_modules", ".bin", "distkv")) }
 }
 
 /** Uses the packages that another project has installed, and leaves that project as it is. */
 export const linkProject = (directory: string, installed: string, programs: string): Project => {
   createProject(directory, programs)
   symlinkSync(join(installed, "node_modules"), join(directory, "node_modules"))
-  return { directory, program: realpathSync(join(directory, "node_modules", ".bin", "distkv")), load: "load.ts" }
+  return { directory, program: realpathSync(join(directory, "node_modules", ".bin", "distkv")) }
 }
 
-/** A release from the git history. It runs from its sources. In 0.1.0, the client was in the package of the server. */
+/** A release from the git history. It runs from its sources. */
 export const installRelease = (directory: string, version: string): Project => {
   const { program, root } = checkOut(version)
-  const isFirst = version === "0.1.0"
   const modules = join(directory, "node_modules")
   createProject(directory)
   mkdirSync(modules)
-  symlinkSync(join(root, "packages", isFirst ? "server" : "distkv"), join(modules, "distkv"))
+  symlinkSync(join(root, "packages", "distkv"), join(modules, "distkv"))
   symlinkSync(join(root, "packages", "core", "node_modules", "effect"), join(modules, "effect"))
-  return { directory, program, load: isFirst ? "first-release.ts" : "load.ts" }
+  return { directory, program }
 }
 
 /** The libraries as arguments of `npm install`, in the versions that a folder of the repository uses. */

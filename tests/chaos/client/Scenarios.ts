@@ -5,17 +5,19 @@ import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { patienceMs } from "../replicas/Fleet.ts"
 import { atLeast, atMost } from "../run/Report.ts"
+import { findWayBack, histories, type History, lastRelease } from "../upgrades/Releases.ts"
 import type { FaultName } from "./Faults.ts"
 import { playIndexes } from "./Indexes.ts"
 import { blockAllServices, embedNodes, silenceLeaders } from "./Members.ts"
 import type { NodesOptions } from "./Nodes.ts"
+import type { Project } from "./Projects.ts"
 import { routes, type Trial, type TrialSetup } from "./Trial.ts"
 
 export interface Scenario extends Omit<NodesOptions, "program"> {
   readonly description: string
-  /** The released version that it needs. */
-  readonly release?: string
-  /** The nodes run that release instead of the tarball. */
+  /** The released versions that it needs. */
+  readonly releases?: History
+  /** The nodes begin with the first of them instead of the tarball. */
   readonly hasOldNodes?: boolean
   /** Runs before the nodes start. */
   readonly prepare?: (trial: Trial, setup: TrialSetup) => void
@@ -99,40 +101,54 @@ const silent: Scenario = {
 }
 
 const blocked: Scenario = {
-  description: "three services each block their event loop for 500 ms every few seconds, beside three of 0.8.0",
-  release: "0.8.0",
+  description: `three services block their event loop for 500 ms every few seconds, beside three of ${lastRelease}`,
+  releases: [lastRelease],
   prepare: ({ nodes }, { current }) => embedNodes(nodes, current),
   run: blockAllServices
 }
 
-const oldNodes = (release: string): Scenario => ({
-  description: `this client with nodes of ${release}, whose leader is killed and then stopped`,
-  release,
+const oldNodes: Scenario = {
+  description: `this client with nodes of ${lastRelease}, whose leader is killed and then stopped`,
+  releases: [lastRelease],
   hasOldNodes: true,
-  isOnLoopback: release === "0.1.0",
   run: async (trial, { current }) => {
-    await trial.startLoads(current, ["direct"])
+    await trial.startLoads(current, ["direct", "nginx-http"])
     await inflictOnLeader(trial, ["killed", "stopped"])
-    // At those nodes, a lock begins with a grant of its own.
-    await trial.audit(release === "0.2.0" ? { unrepeatable: ["grant", "revoke", "lock with its wait"] } : {})
+    await trial.audit()
   }
-})
+}
 
-/** Old clients do not hide faults, so there are none. */
-const oldClient = (release: string): Scenario => ({
-  description: `the client of ${release} with these nodes`,
-  release,
-  isOnLoopback: release === "0.1.0",
-  run: async (trial, setup) => {
-    await trial.startLoads(setup.release!, ["direct"])
-    await sleep(3000)
+/** The client of the release runs all the time, over WebSockets and over HTTP. */
+const upgrade = (releases: History, description: string): Scenario => ({
+  description,
+  releases,
+  hasOldNodes: true,
+  run: async (trial, { current, release }) => {
+    const { nodes } = trial
+    const updateEach = async ({ program }: Project, step: string): Promise<void> => {
+      for (const node of nodes.all.toReversed()) {
+        trial.note(`${step} of ${node.id}`)
+        await nodes.update(node, program)
+        await nodes.makeLeader(node)
+        await sleep(1000)
+      }
+    }
+    if (releases.length > 1) {
+      await updateEach(release!, "the unfinished upgrade")
+      await nodes.awaitWayBack(releases[0])
+    }
+    await trial.startLoads(release!, ["direct", "nginx-http"])
+    await updateEach(current, "the upgrade")
+    await nodes.awaitWayBack(findWayBack(releases.at(-1)!))
+    await inflictOnLeader(trial, ["killed"])
+    await updateEach(release!, "the rollback")
     await trial.audit()
   }
 })
 
 const indexes: Scenario = {
   description: "100 callers sign up with one address, and four other kinds of writers keep the index",
-  release: "0.8.0",
+  releases: [lastRelease],
   isOnLoopback: true,
   flags: ["--etcd"],
   run: playIndexes
@@ -154,8 +170,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["indexes", indexes],
   ["silent", silent],
   ["blocked", blocked],
-  ["nodes-0.2.0", oldNodes("0.2.0")],
-  ["client-0.2.0", oldClient("0.2.0")],
-  ["nodes-0.1.0", oldNodes("0.1.0")],
-  ["client-0.1.0", oldClient("0.1.0")]
+  ["old-nodes", oldNodes],
+  ["upgrade", upgrade(histories.finished, `the client of ${lastRelease} works through an upgrade and a rollback`)],
+  ["upgrade-unfinished", upgrade(histories.unfinished, "the same in a cluster whose last upgrade was never finished")]
 ])

@@ -8,7 +8,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { Hosts, serviceName } from "../replicas/Hosts.ts"
 import { atLeast, atMost, type Figure, info } from "../run/Report.ts"
 import { type Fault, type FaultName, faults, type Stage } from "./Faults.ts"
-import { auditLoad, selectFailures } from "./LoadAudit.ts"
+import { auditLoad } from "./LoadAudit.ts"
 import { countUpgrades, nginxPorts, startNginx } from "./Nginx.ts"
 import { type ClusterNode, Nodes, type NodesOptions } from "./Nodes.ts"
 import { holdingCall, type LoadRecord, type LoadRequest, type LoadSetup, type TimedCall } from "./programs/Record.ts"
@@ -22,8 +22,10 @@ export interface TrialSetup {
   readonly directory: string
   /** The installed tarball. */
   readonly current: Project
-  /** The release that the scenario asks for. */
+  /** The last of the scenario's `releases`. */
   readonly release: Project | undefined
+  /** The first of them. */
+  readonly founder: Project | undefined
   /** Only these routes and faults; undefined for all of the scenario's. */
   readonly routes: ReadonlyArray<string> | undefined
   readonly faults: ReadonlyArray<string> | undefined
@@ -38,8 +40,6 @@ const faultMs = 7500
 interface Expectations {
   /** A limit for the time of all calls. */
   readonly longestMs?: number
-  /** The calls that the nodes cannot recognize when they are repeated. Their outcome may be unknown. */
-  readonly unrepeatable?: ReadonlyArray<string>
 }
 
 interface Load {
@@ -96,13 +96,12 @@ export class Trial {
       "nginx-http": [`http://${nginx.ip}:${nginxPorts.plain}`]
     }
     const token = await this.nodes.createToken()
-    const isBasic = this.nodes.all[0]?.host === undefined
     this.note("no fault yet")
     await Promise.all(chosen.map((route, number) => {
-      const load: LoadSetup = { endpoints: endpoints[route], token, number, isBasic, ...more }
-      const command = [process.execPath, join(project.directory, project.load), JSON.stringify(load)] as const
+      const load: LoadSetup = { endpoints: endpoints[route], token, number, ...more }
+      const command = [process.execPath, join(project.directory, "load.ts"), JSON.stringify(load)] as const
       const log = join(directory, `client-${route}.log`)
-      const child = start(isBasic ? command : hosts.at(clients, project.directory, command), log)
+      const child = start(hosts.at(clients, project.directory, command), log)
       const ended = once(child, "exit")
       const receive = async (): Promise<unknown> => {
         const message = await Promise.race([once(child, "message"), ended.then(() => undefined)])
@@ -150,7 +149,7 @@ export class Trial {
     return all.map(({ record }) => record)
   }
 
-  private judge(route: Route, record: LoadRecord, { longestMs, unrepeatable = [] }: Expectations): void {
+  private judge(route: Route, record: LoadRecord, { longestMs }: Expectations): void {
     const { describeTime } = this
     const describe = (call: TimedCall | undefined) =>
       call === undefined ? "" : ` (${call.name}; ${describeTime(call.at + call.ms)})`
@@ -158,15 +157,11 @@ export class Trial {
     const isLock = ({ name }: TimedCall) => name.startsWith("lock")
     const all = [...record.slow, ...record.failed].filter(({ name }) => name !== holdingCall)
     const [call, lock] = [findLongest(all.filter((one) => !isLock(one))), findLongest(all.filter(isLock))]
-    const failed = selectFailures(record, unrepeatable)
     const change = findLongest(record.lateChanges)
     const name = `${route}: longest call${describe(call)}`
-    this.problems.push(...auditLoad(record, describeTime, unrepeatable).map((problem) => `${route}: ${problem}`))
+    this.problems.push(...auditLoad(record, describeTime).map((problem) => `${route}: ${problem}`))
     this.figures.push(
-      atMost(`${route}: failed calls of ${record.calls}`, failed.length, 0, ""),
-      ...unrepeatable.length === 0
-        ? []
-        : [info(`${route}: unknown outcomes of ${unrepeatable.join(", ")}`, record.failed.length - failed.length, "")],
+      atMost(`${route}: failed calls of ${record.calls}`, record.failed.length, 0, ""),
       longestMs === undefined ? info(name, call?.ms ?? 0, "ms") : atMost(name, call?.ms ?? 0, longestMs, "ms"),
       ...record.watched === null ? [] : [
         info(`${route}: longest call${describe(lock)}`, lock?.ms ?? 0, "ms"),

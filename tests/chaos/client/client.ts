@@ -36,7 +36,7 @@ export const client = async (args: ReadonlyArray<string>): Promise<void> => {
   await runSeries("client", scenarios, values, async (chosen, directory) => {
     const tarball = values.tarball === undefined ? packCheckout(join(directory, "packed")) : resolve(values.tarball)
     const current = installTarball(join(directory, "current"), tarball)
-    const versions = new Set(chosen.flatMap(([, { release }]) => release ?? []))
+    const versions = new Set(chosen.flatMap(([, { releases = [] }]) => releases))
     const releases = new Map(
       [...versions].map((version) => [version, installRelease(join(directory, version), version)])
     )
@@ -48,7 +48,8 @@ export const client = async (args: ReadonlyArray<string>): Promise<void> => {
       const setup: TrialSetup = {
         directory: join(directory, name),
         current,
-        release: releases.get(scenario.release ?? ""),
+        release: releases.get(scenario.releases?.at(-1) ?? ""),
+        founder: releases.get(scenario.releases?.[0] ?? ""),
         routes: values.route,
         faults: values.fault
       }

@@ -13,18 +13,13 @@ import { scenarios } from "./Scenarios.ts"
 const help = `usage: npm run chaos -- platforms [options]
 
   --tarball FILE   for volumes-* and bucket-*: install this file, instead of packing the checkout
-  --tarball-0.4.0 F, --tarball-0.5.0 F, --tarball-0.6.0 F, --tarball-0.7.0 F, --tarball-0.8.0 F
-                   the same for these versions
+  --releases DIR   take the tarballs of releases from this folder, instead of packing them
 ${describeSeries(scenarios)}`
 
 const options = {
   ...seriesOptions,
-  "tarball": { type: "string" },
-  "tarball-0.4.0": { type: "string" },
-  "tarball-0.5.0": { type: "string" },
-  "tarball-0.6.0": { type: "string" },
-  "tarball-0.7.0": { type: "string" },
-  "tarball-0.8.0": { type: "string" }
+  tarball: { type: "string" },
+  releases: { type: "string" }
 } as const
 
 export const platforms = async (args: ReadonlyArray<string>): Promise<void> => {

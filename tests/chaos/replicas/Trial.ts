@@ -16,7 +16,7 @@ export interface Scenario {
   readonly usesStart?: boolean
   /** It mostly waits, so it runs beside the others. */
   readonly isIdle?: boolean
-  /** It needs the program of version 0.2.0. */
+  /** It needs the program of the last release. */
   readonly needsOldProgram?: boolean
   /** The port of the service that takes the writes. Default: they go straight to the node. */
   readonly writePort?: number

@@ -5,6 +5,7 @@ import { workIn } from "../access/Setup.ts"
 import { readOwnOptions } from "../run/Options.ts"
 import { type Outcome, playInSandbox } from "../sandbox/Sandbox.ts"
 import { describeSeries, runSeries, seriesOptions } from "../sandbox/Series.ts"
+import { lastRelease } from "../upgrades/Releases.ts"
 import { bundleService } from "./Bundle.ts"
 import { scenarios } from "./Scenarios.ts"
 import type { TrialSetup } from "./Trial.ts"
@@ -18,7 +19,7 @@ export const replicas = async (args: ReadonlyArray<string>): Promise<void> => {
     bundleProgram()
     const service = await bundleService(directory)
     const oldProgram = chosen.some(([, { needsOldProgram }]) => needsOldProgram === true)
-      ? checkOut("0.2.0").program
+      ? checkOut(lastRelease).program
       : ""
     workIn(directory)
 

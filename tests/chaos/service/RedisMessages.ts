@@ -13,18 +13,13 @@ interface Pair {
   readonly heard: Map<string, number>
 }
 
-type Fate = "closed" | "kept" | "either"
-
-const isClosed = ({ subscriber }: Pair): boolean => subscriber.status === "end"
-
 export class Messages {
   readonly #counts = { received: 0, lost: 0, kept: 0 }
   readonly #pairs: Array<Pair> = []
   readonly #problems: Array<string> = []
   readonly #urls: ReadonlyArray<string>
   #starts = 0
-  /** Set during a crash. */
-  #fate: Fate | null = null
+  #isCrashing = false
 
   constructor(urls: ReadonlyArray<string>) {
     this.#urls = urls
@@ -46,12 +41,12 @@ export class Messages {
     const heard = new Map<string, number>()
     this.#pairs[replica] = { publisher, subscriber, heard }
     subscriber.on("error", () => {}).on("close", () => {
-      if (!publisher.mayEnd && (this.#fate ?? "kept") === "kept") this.#fail(`${name} has closed its subscriber`)
+      if (!publisher.mayEnd) this.#fail(`${name} has closed its subscriber`)
     }).on("message", (_, message) => {
       const [from, n] = JSON.parse(message) as [string, number]
       const last = heard.get(from) ?? n - 1
-      const mayLose = this.#fate === "kept" || this.#fate === "either"
-      if (mayLose ? n <= last : n !== last + 1) this.#fail(`${name} has got message ${n} of ${from} after ${last}`)
+      const isWrong = this.#isCrashing ? n <= last : n !== last + 1
+      if (isWrong) this.#fail(`${name} has got message ${n} of ${from} after ${last}`)
       heard.set(from, n)
       this.#counts.received++
       this.#counts.lost += n - last - 1
@@ -72,23 +67,19 @@ export class Messages {
     subscriber.disconnect()
   }
 
-  /** `fate` is what must become of the others' subscribers. Those that stay may miss messages. All publishers stay. */
-  async throughCrash(owner: number, fate: Fate, crash: () => Promise<void>): Promise<void> {
-    this.#fate = fate
+  /** The others' subscribers must stay connected, but may miss messages. */
+  async throughCrash(owner: number, crash: () => Promise<void>): Promise<void> {
+    this.#isCrashing = true
     this.disconnect(owner)
     await crash()
-    if (fate === "closed") await this.#await("the subscribers are closed", isClosed)
     const others = [...this.#urls.keys()].filter((i) => i !== owner)
     const aims = new Map(others.map((i) => this.#pairs[i]!).map((pair) => [pair, pair.publisher.answered + 3]))
     await this.#await("the publishers get replies", (pair) => pair.publisher.answered >= (aims.get(pair) ?? 0))
     const hasHeardAll = ({ heard }: Pair): boolean =>
       [...aims].every(([from, n]) => (heard.get(from.publisher.name) ?? 0) >= n)
-    await this.#await("messages arrive again", (pair) => isClosed(pair) || hasHeardAll(pair))
-    this.#fate = null
-    const closed = others.filter((i) => isClosed(this.#pairs[i]!))
-    this.#counts.kept += others.length - closed.length
-    for (const i of closed) this.disconnect(i)
-    await Promise.all(closed.map((i) => this.connect(i)))
+    await this.#await("messages arrive again", hasHeardAll)
+    this.#isCrashing = false
+    this.#counts.kept += others.length
   }
 
   /** Waits until each subscriber has got a new message of each publisher. */

@@ -1,12 +1,10 @@
 /** Large stores, without a container. */
-import { checkOut, readOutput } from "@distkv/harness"
 import { renameSync, rmSync } from "node:fs"
-import { join, resolve } from "node:path"
-import { packCheckout } from "../client/Projects.ts"
 import { atLeast, atMost, type Figure, info } from "../run/Report.ts"
+import { lastRelease } from "../upgrades/Releases.ts"
 import { Container, MiB } from "./Container.ts"
 import { type CacheLoad, connectOnce, readInfo, sendAll, sessions } from "./RedisFilling.ts"
-import { installService } from "./Replicas.ts"
+import { installOldRelease } from "./RedisUpgrade.ts"
 
 type Load = Pick<CacheLoad, "command" | "perRound">
 
@@ -66,10 +64,9 @@ const mixed: Load = {
   command: (n) => n % 2 === 0 ? sessions.command(n) : ["HSET", `job:${n}`, ...hundred(0, (i) => [i]).slice(0, 20)]
 }
 
-/** The real 0.5.0 fills a cache to its limit. After each change of version, one more key may evict only a few. */
-export const upgradeFullStore = async (project: string, tarball?: string): Promise<ReadonlyArray<Figure>> => {
-  const oldProject = `${project}-0.5.0`
-  installService(oldProject, resolve(tarball ?? packCheckout(`${oldProject}-packed`, checkOut("0.5.0").root)))
+/** The last release fills a cache to its limit. After each change of version, one more key may evict only a few. */
+export const upgradeFullStore = async (project: string, releases?: string): Promise<ReadonlyArray<Figure>> => {
+  const oldProject = installOldRelease(project, lastRelease, releases)
   const env = { POLICY: "allkeys-lru", HAS_HTTP: "true" }
   const old = await Container.create(oldProject, "full", {}, env)
   // A new store would get a smaller limit in this container.
@@ -100,17 +97,7 @@ export const upgradeFullStore = async (project: string, tarball?: string): Promi
   }
   await old.start()
   while ((await read(old)).evicted === 0) await write(old, 20_000)
-  const figures = [...await change("upgrade", old, current)]
+  const figures = await change("upgrade", old, current)
   await write(current, 50_000)
-  figures.push(...await change("rollback", current, old), ...await change("second upgrade", old, current))
-  const before = await read(current)
-  const program = join(project, "node_modules", ".bin", "distkv")
-  await readOutput([process.execPath, program, "upgrade", "--finish", "--endpoint", current.replica.storeUrl])
-  await write(current, 1000)
-  const after = await read(current)
-  return [
-    ...figures,
-    atMost("finish: keys evicted for 1,000 more", after.evicted - before.evicted, 0, ""),
-    info("finish: used_memory", after.used / MiB, "MiB")
-  ]
+  return [...figures, ...await change("rollback", current, old), ...await change("second upgrade", old, current)]
 }

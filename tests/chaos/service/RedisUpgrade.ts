@@ -1,32 +1,38 @@
 /** Redis' clients through an upgrade from a real release, a rollback, a second upgrade and its finish. */
-import { checkOut, readOutput, until } from "@distkv/harness"
+import { readOutput, until } from "@distkv/harness"
 import { writeFileSync } from "node:fs"
-import { join, resolve } from "node:path"
+import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { pathToFileURL } from "node:url"
-import { packCheckout } from "../client/Projects.ts"
+import { packRelease } from "../client/Projects.ts"
 import { atLeast, atMost, type Figure, info } from "../run/Report.ts"
+import { findWayBack, type History, lastRelease } from "../upgrades/Releases.ts"
 import { edit } from "./Programs.ts"
 import { Load } from "./RedisLoad.ts"
 import { Messages } from "./RedisMessages.ts"
 import { scaleToZero, Service, source } from "./RedisScenarios.ts"
 import { installService, stallMs } from "./Replicas.ts"
 
-type Release = "0.5.0" | "0.6.0"
-type Version = Release | "current"
+/** A release, or the version under test. */
+interface Version {
+  readonly name: string
+  /** The program of a replica that runs it. */
+  readonly source: string
+}
 
 const kills = 3
 
-/** The replicas run in the project of the old release, and import the new one from its own `project`. */
-const makeCurrentSource = (project: string): string => {
+/** The replicas run in the project of their first release, and import a later version from its own `project`. */
+const makeSource = (project: string): string => {
   const register = join(project, "register.mjs")
   writeFileSync(register, 'import "distkv/register"\n')
   return edit(source, "distkv/register", pathToFileURL(register).href)
 }
 
-export const installOldRelease = (project: string, oldRelease: Release, tarball: string | undefined): string => {
-  const old = `${project}-${oldRelease}`
-  installService(old, resolve(tarball ?? packCheckout(`${old}-packed`, checkOut(oldRelease).root)))
+/** `releases` is a folder with their tarballs. */
+export const installOldRelease = (project: string, release: string, releases: string | undefined): string => {
+  const old = `${project}-${release}`
+  installService(old, packRelease(`${old}-packed`, release, releases))
   return old
 }
 
@@ -36,19 +42,19 @@ class Upgrade {
   readonly #messages: Messages
   /** The project with the version under test. */
   readonly #project: string
-  readonly #oldRelease: Release
-  readonly #currentSource: string
+  readonly #old: Version
+  readonly #current: Version
   readonly #versions: Array<Version>
   readonly #counts = { restarts: 0, ofOwners: 0, mixedHandOvers: 0, inFlight: 0 }
 
-  constructor(service: Service, project: string, oldRelease: Release) {
+  constructor(service: Service, project: string, founder: Version, old: Version) {
     this.#service = service
     this.#project = project
     this.#load = new Load(service.urls)
     this.#messages = new Messages(service.urls)
-    this.#versions = service.replicas.map(() => oldRelease)
-    this.#oldRelease = oldRelease
-    this.#currentSource = makeCurrentSource(project)
+    this.#versions = service.replicas.map(() => founder)
+    this.#old = old
+    this.#current = { name: "current", source: makeSource(project) }
   }
 
   play(): Promise<ReadonlyArray<Figure>> {
@@ -58,10 +64,15 @@ class Upgrade {
   async #playSteps(): Promise<ReadonlyArray<Figure>> {
     await Promise.all(this.#versions.map((_, i) => this.#messages.connect(i)))
     await this.#awaitProgress()
-    await this.#moveAllTo("current")
-    await this.#awaitWayBack(this.#oldRelease)
-    await this.#moveAllTo(this.#oldRelease)
-    await this.#moveAllTo("current")
+    const founder = this.#versions[0]!
+    if (founder !== this.#old) {
+      for (const i of this.#versions.keys()) await this.#underJobs(() => this.#restart(i, this.#old), i)
+      await this.#awaitWayBack(founder.name)
+    }
+    await this.#moveAllTo(this.#current)
+    await this.#awaitWayBack(findWayBack(this.#old.name))
+    await this.#moveAllTo(this.#old)
+    await this.#moveAllTo(this.#current)
     await this.#finish()
     for (let i = 0; i < kills; i++) await this.#killOwner()
     return await this.#audit()
@@ -77,42 +88,35 @@ class Upgrade {
       if (next === undefined) return
       for (const owner of [i, next]) {
         await this.#underJobs(() => this.#makeOwner(owner))
-        // Version 0.5.0 stores no replies, so a kill would close connections.
-        if (this.#oldRelease === "0.5.0") continue
         await this.#killOwner()
         await this.#underJobs(() => this.#makeOwner(owner))
       }
     }
   }
 
-  /** A null `release` means that no rollback is possible. */
-  async #awaitWayBack(release: string | null): Promise<void> {
+  /** Without a `release`, no upgrade must be pending. */
+  async #awaitWayBack(release: string | undefined): Promise<void> {
     for (const i of this.#versions.keys()) {
-      await until(`n${i} names ${release} as its way back`, stallMs, async () => {
+      await until(`n${i} names ${release ?? "no release"} as its way back`, stallMs, async () => {
         const { upgrade } = JSON.parse(await this.#run(i, "upgrade", "--json"))
-        return (upgrade?.rollbackTo ?? null) === release || undefined
+        return upgrade?.rollbackTo === release || undefined
       }, 500)
     }
   }
 
   async #finish(): Promise<void> {
     await this.#underJobs(async () => console.log((await this.#run(0, "upgrade", "--finish")).trim()))
-    await this.#awaitWayBack(null)
+    await this.#awaitWayBack(undefined)
   }
 
   async #killOwner(): Promise<void> {
     await this.#service.awaitVoters()
     const owner = await this.#service.findOwner()
-    const isMixed = this.#versions.includes(this.#oldRelease)
     await this.#underJobs(async () => {
-      await this.#messages.throughCrash(
-        owner,
-        this.#oldRelease === "0.5.0" ? "closed" : isMixed ? "either" : "kept",
-        async () => {
-          this.#counts.inFlight += this.#load.abandon(owner).others
-          await this.#service.replicas[owner]!.kill()
-        }
-      )
+      await this.#messages.throughCrash(owner, async () => {
+        this.#counts.inFlight += this.#load.abandon(owner).others
+        await this.#service.replicas[owner]!.kill()
+      })
       await this.#launch(owner)
     }, owner)
     console.log(`n${owner} was killed as the owner`)
@@ -144,11 +148,12 @@ class Upgrade {
     this.#load.abandon(i)
     await replica.stopForUpdate(0)
     this.#versions[i] = version
-    replica.source = version === "current" ? this.#currentSource : source
+    replica.source = version.source
     await this.#launch(i)
     this.#counts.restarts++
     this.#counts.ofOwners += Number(isOwner)
-    console.log(`n${i}${isOwner ? ", the owner," : ""} was restarted: ${this.#versions.join(", ")}`)
+    const mix = this.#versions.map(({ name }) => name).join(", ")
+    console.log(`n${i}${isOwner ? ", the owner," : ""} was restarted: ${mix}`)
   }
 
   async #launch(i: number): Promise<void> {
@@ -167,7 +172,7 @@ class Upgrade {
       await this.#run(i, "transfer", nodeId)
       return await this.#service.findOwner() === i || undefined
     }, 500)
-    console.log(`  the owner is n${i}, with ${this.#versions[i]}`)
+    console.log(`  the owner is n${i}, with ${this.#versions[i]!.name}`)
   }
 
   /** Adds jobs through the replicas that stay, until the step is over and each connection has made progress. */
@@ -193,20 +198,19 @@ class Upgrade {
 /** Each replica also runs BullMQ, and counts with node-redis and ioredis. It ends if those notice anything. */
 export const upgradeAndRollBack = async (
   project: string,
-  from: Release,
-  tarball?: string
+  [first, second]: History,
+  releases?: string
 ): Promise<ReadonlyArray<Figure>> => {
-  const variables = { COUNTS: "true", ...from === "0.6.0" && { DISTKV_REDIS_CLOSE_SUBSCRIBERS: "false" } }
-  const service = await Service.start(installOldRelease(project, from, tarball), variables)
-  return await new Upgrade(service, project, from).play()
+  const founder: Version = { name: first, source }
+  const old = second === undefined
+    ? founder
+    : { name: second, source: makeSource(installOldRelease(project, second, releases)) }
+  const service = await Service.start(installOldRelease(project, first, releases), { COUNTS: "true" })
+  return await new Upgrade(service, project, founder, old).play()
 }
 
 /** Each version starts from the bucket that the other has written, with its keys and delayed jobs. */
-export const rollBackFromBucket = (
-  project: string,
-  from: Release,
-  tarball?: string
-): Promise<ReadonlyArray<Figure>> => {
-  const current = makeCurrentSource(project)
-  return scaleToZero(installOldRelease(project, from, tarball), undefined, [current, source, current])
+export const rollBackFromBucket = (project: string, releases?: string): Promise<ReadonlyArray<Figure>> => {
+  const current = makeSource(project)
+  return scaleToZero(installOldRelease(project, lastRelease, releases), undefined, [current, source, current])
 }

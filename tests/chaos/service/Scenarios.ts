@@ -2,6 +2,7 @@
 import { readOutput, until, Violation } from "@distkv/harness"
 import { join } from "node:path"
 import { atLeast, atMost, type Figure } from "../run/Report.ts"
+import { histories, lastRelease } from "../upgrades/Releases.ts"
 import { withContainers } from "./Cgroups.ts"
 import { deployEffectService, effectLibraries } from "./effect/EffectService.ts"
 import { crashUnderFrameworks } from "./frameworks/RailsAndCelery.ts"
@@ -26,7 +27,8 @@ export interface Scenario {
   readonly usesRedis?: boolean
   /** Further packages of `tests/toolchains/projects/redis` that its program imports, or others with a version. */
   readonly libraries?: ReadonlyArray<string>
-  readonly play: (project: string, jobs?: number, oldTarball?: string) => Promise<ReadonlyArray<Figure>>
+  /** `releases` is a folder with the tarballs of releases. */
+  readonly play: (project: string, jobs?: number, releases?: string) => Promise<ReadonlyArray<Figure>>
 }
 
 /** The default of `shutdownTimeout`, and the time that Kubernetes gives a process after SIGTERM. */
@@ -231,20 +233,20 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
     play: waitOutOutages
   }],
   ["redis-upgrade", {
-    description: "Redis' clients work through an upgrade from 0.5.0, a rollback, and the finish",
-    play: (project, _, oldTarball) => upgradeAndRollBack(project, "0.5.0", oldTarball)
+    description: `Redis' clients work through an upgrade from ${lastRelease}, a rollback, and kills of the owner`,
+    play: (project, _, releases) => upgradeAndRollBack(project, histories.finished, releases)
   }],
-  ["redis-upgrade-0.6.0", {
-    description: "the same from 0.6.0, with kills of the owner among mixed versions",
-    play: (project, _, oldTarball) => upgradeAndRollBack(project, "0.6.0", oldTarball)
+  ["redis-upgrade-unfinished", {
+    description: "the same in a cluster whose last upgrade was never finished",
+    play: (project, _, releases) => upgradeAndRollBack(project, histories.unfinished, releases)
   }],
-  ["run-jobs-0.6.0", {
-    description: "jobs with voter: false get no vote from 0.6.0, nor during an upgrade and a rollback",
-    play: (project, _, oldTarball) => runJobsThroughRollback(project, oldTarball)
+  ["run-jobs-rollback", {
+    description: `jobs with voter: false get no vote from ${lastRelease}, nor during an upgrade and a rollback`,
+    play: (project, _, releases) => runJobsThroughRollback(project, releases)
   }],
-  ["run-hang-0.6.0", {
-    description: "with a bucket, a service that hangs at a stop of all costs no more than with 0.6.0",
-    play: (project, _, oldTarball) => compareHangs(project, oldTarball)
+  ["run-hang", {
+    description: `with a bucket, a service that hangs at a stop of all costs no more than with ${lastRelease}`,
+    play: (project, _, releases) => compareHangs(project, releases)
   }],
   ["run-rails-celery", {
     description: "Debian's Rails and Celery outlast kills and freezes",
@@ -276,8 +278,8 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
     play: growLargeValues
   }],
   ["redis-full-upgrade", {
-    description: "a store that 0.5.0 has filled loses no key in an upgrade or a rollback",
-    play: (project, _, oldTarball) => withContainers(() => upgradeFullStore(project, oldTarball))
+    description: `a store that ${lastRelease} has filled loses no key in an upgrade or a rollback`,
+    play: (project, _, releases) => withContainers(() => upgradeFullStore(project, releases))
   }],
   ["redis-bucket", {
     description: "Redis' keys come back from a bucket after scaling to zero",
@@ -285,12 +287,8 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map<string, Scenario
     play: (project, jobs) => scaleToZero(project, jobs)
   }],
   ["redis-bucket-rollback", {
-    description: "the same through an upgrade from 0.5.0, a rollback, and a second upgrade",
-    play: (project, _, oldTarball) => rollBackFromBucket(project, "0.5.0", oldTarball)
-  }],
-  ["redis-bucket-rollback-0.6.0", {
-    description: "the same from 0.6.0",
-    play: (project, _, oldTarball) => rollBackFromBucket(project, "0.6.0", oldTarball)
+    description: `the same through an upgrade from ${lastRelease}, a rollback, and a second upgrade`,
+    play: (project, _, releases) => rollBackFromBucket(project, releases)
   }],
   ["redis-copy", {
     description: "BullMQ's jobs complete after they were copied from Redis, and back",

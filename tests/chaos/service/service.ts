@@ -28,8 +28,7 @@ const help =
                          disk space level off. A fault comes every 20 s, but not in the last third. It needs Linux
   --container MIB        run each replica in a memory cgroup of this size. It needs the right to make one
   --tarball FILE         install this file, instead of packing the checkout
-  --tarball-0.5.0 FILE   the same for that release, from which redis-upgrade starts
-  --tarball-0.6.0 FILE   the same for the scenarios that end in 0.6.0
+  --releases DIR         take the tarballs of releases from this folder, instead of packing them
   --dir DIR              the parent of the data directories (default: the system's temporary directory)
   --only NAME            instead, play one of these scenarios with the README's program or with BullMQ:
 
@@ -42,8 +41,7 @@ const options = {
   container: { type: "string" },
   only: { type: "string" },
   tarball: { type: "string" },
-  "tarball-0.5.0": { type: "string" },
-  "tarball-0.6.0": { type: "string" },
+  releases: { type: "string" },
   dir: { type: "string", default: tmpdir() }
 } as const
 
@@ -110,11 +108,7 @@ export const service = async (args: ReadonlyArray<string>): Promise<void> => {
     const givenJobs = values.jobs === undefined ? undefined : jobs
     figures = scenario === undefined
       ? await withContainers(() => playMailer(project))
-      : await scenario.play(
-        project,
-        givenJobs,
-        values[values.only!.endsWith("0.6.0") ? "tarball-0.6.0" : "tarball-0.5.0"]
-      )
+      : await scenario.play(project, givenJobs, values.releases)
   } catch (error) {
     problems.push(describeError(error))
   }

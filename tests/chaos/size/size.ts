@@ -8,18 +8,16 @@ import { isPassed } from "../run/Report.ts"
 import { type Outcome, playInSandbox } from "../sandbox/Sandbox.ts"
 import { describeSeries, runSeries, seriesOptions } from "../sandbox/Series.ts"
 import { limitMemory, withContainers } from "../service/Cgroups.ts"
+import { lastRelease } from "../upgrades/Releases.ts"
 import type { Setup } from "./Deployment.ts"
 import { scenarios } from "./Scenarios.ts"
-
-/** The commit of 0.7.0. */
-const comparedRelease = "83d209d1"
 
 const help = `usage: npm run chaos -- size [options]
 
 The stores are large, so without --keep only the logs remain after a failure.
 
   --package PATH   a packed file, or a project that has installed one (default: pack the checkout)
-  --against PATH   the same for the other package in compared (default: pack 0.7.0)
+  --against PATH   the same for the other package in compared (default: pack ${lastRelease})
   --scale X        multiplies the number of records (default 1)
   --nodes N        1 or 3 (the default), where a scenario has a choice
   --container MIB  the memory of each node (default 1024)
@@ -99,7 +97,7 @@ export const size = async (args: ReadonlyArray<string>): Promise<void> => {
           return playAndClean(name, { ...common, containers, project, directory: join(root, folder) }, values.keep)
         })
       const playOther = (): Promise<Outcome> => {
-        const path = values.against ?? packCheckout(join(root, "other-packed"), checkOut(comparedRelease).root)
+        const path = values.against ?? packCheckout(join(root, "other-packed"), checkOut(lastRelease).root)
         return playWith(install(join(root, "other-project"), path), `${name}-other`)
       }
       const outcome = await playWith(own, name)

@@ -1,5 +1,5 @@
 /** Makes the guest's disk, which has the build's context in `~/deploy`. */
-import { readOutput } from "@distkv/harness"
+import { readOutput, releases } from "@distkv/harness"
 import { cpSync, readFileSync, realpathSync, rmSync, symlinkSync } from "node:fs"
 import { join } from "node:path"
 import { version } from "../Run.ts"
@@ -8,7 +8,7 @@ import { copyTree, installProgram, writeFiles } from "./Files.ts"
 import { installRelease, makeGuestSystem } from "./Systems.ts"
 
 /** The release in `/opt/old`. The current program is in `/opt/new`. */
-export const oldRelease = "0.7.0"
+export const oldRelease: string = [...releases.keys()].at(-1)!
 
 const unusedUnits = ["timers.target", "getty.target", "apparmor.service", "ldconfig.service", "e2scrub_reap.service"]
 

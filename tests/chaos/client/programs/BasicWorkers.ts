@@ -1,4 +1,4 @@
-/** The part of the load that every release supports. */
+/** The part of the load that only sets, gets and deletes. */
 import type { DeleteResult, ReadEntry, SetOptions, SetResult } from "distkv"
 import { Effect } from "effect"
 import type { Counter } from "./Record.ts"

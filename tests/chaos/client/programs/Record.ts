@@ -9,8 +9,6 @@ export interface LoadSetup {
   readonly token: string | undefined
   /** Distinguishes the keys and leases of loads that share a cluster. */
   readonly number: number
-  /** Only `set`, `get` and `delete`, the calls of 0.1.0. */
-  readonly isBasic: boolean
   /** It also holds one lock all the time. */
   readonly holdsLock?: boolean
 }

@@ -2,14 +2,11 @@
 import { DistKv } from "distkv"
 import { RemoteDistKv } from "distkv/client"
 import { Effect } from "effect"
-import { callAsNewcomer, runBasicWorkers } from "./BasicWorkers.ts"
-import { announceStart, runLoad, setup } from "./Recorder.ts"
+import { callAsNewcomer } from "./BasicWorkers.ts"
+import { runLoad, setup } from "./Recorder.ts"
 import { runAllWorkers } from "./Workers.ts"
 
 const withClient = <E>(use: (kv: DistKv["Service"]) => Effect.Effect<void, E>) =>
   Effect.provide(DistKv.use(use), RemoteDistKv.layer({ endpoints: setup.endpoints, token: setup.token }))
 
-await runLoad(
-  withClient((kv) => setup.isBasic ? Effect.andThen(announceStart, runBasicWorkers(kv)) : runAllWorkers(kv)),
-  withClient(callAsNewcomer)
-)
+await runLoad(withClient(runAllWorkers), withClient(callAsNewcomer))

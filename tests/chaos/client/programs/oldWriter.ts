@@ -1,4 +1,4 @@
-/** Sets a key, and prints the error if that fails. It also runs with the client of 0.8.0. */
+/** Sets a key, and prints the error if that fails. It also runs with the client of the last release. */
 import { connect, DistKvError } from "distkv/promises"
 
 const [endpoint = "", key = "", value = ""] = process.argv.slice(2)

@@ -5,8 +5,9 @@ import { urlFor } from "../../replicas/Calls.ts"
 import { patienceMs } from "../../replicas/Fleet.ts"
 import { serviceName } from "../../replicas/Hosts.ts"
 import type { Trial } from "../../replicas/Trial.ts"
+import { findWayBack, histories, type History, lastRelease } from "../../upgrades/Releases.ts"
 import type { Platform, Scenario } from "../Platform.ts"
-import { findDistkv, type OldRelease, type Release } from "./Releases.ts"
+import { findDistkv, type Release } from "./Releases.ts"
 import { Rollout, startMs } from "./Rollout.ts"
 
 interface RecipeScenario {
@@ -76,34 +77,39 @@ const throws: RecipeScenario = {
   }
 }
 
-const upgradeFrom = (old: OldRelease): RecipeScenario => ({
-  description: `${old} is upgraded and rolled back, in turn and all at once, and is then upgraded for good`,
-  releases: [old, "current"],
+const upgradeAfter = (history: History, description: string): RecipeScenario => ({
+  description,
+  releases: [...history, "current"],
   run: async (rollout, trial, platform) => {
+    const old = history.at(-1)!
     const deploy = async (release: Release, how: "update" | "recreate"): Promise<void> => {
       rollout.use(release)
       await rollout[how]()
       await rollout.audit()
     }
-    const expectRollback = (isPossible: boolean): Promise<true> =>
-      until(`the status says that a rollback is ${isPossible ? "" : "not "}possible`, patienceMs, async () => {
+    const awaitWayBack = (release: string | undefined): Promise<true> =>
+      until(`the status names ${release ?? "no release"} as the way back`, patienceMs, async () => {
         const { upgrade } = JSON.parse(await platform.ask(rollout.replicas[0]!, "GET", "/status"))
-        const isOpen = upgrade?.rollbackTo === old && upgrade.finishesAt > Date.now()
-        return (isPossible ? isOpen : upgrade === undefined) || undefined
+        const isOpen = upgrade?.rollbackTo === release && upgrade?.finishesAt > Date.now()
+        return (release === undefined ? upgrade === undefined : isOpen) || undefined
       }, 200)
     await rollout.scale(3)
     await rollout.audit()
+    if (history.length > 1) {
+      await deploy(old, "update")
+      await awaitWayBack(history[0])
+    }
     for (const how of ["update", "recreate"] as const) {
       await deploy("current", how)
-      await expectRollback(true)
+      await awaitWayBack(findWayBack(old))
       await deploy(old, how)
     }
     await deploy("current", "update")
     const flags = ["--endpoint", urlFor(rollout.replicas[0]!), "--token-file", trial.fleet.tokenFile]
     trial.fleet.note(await readOutput([...findDistkv(dirname(trial.setup.directory)), "upgrade", "--finish", ...flags]))
-    await expectRollback(false)
+    await awaitWayBack(undefined)
     await deploy("current", "recreate")
-    await expectRollback(false)
+    await awaitWayBack(undefined)
   }
 })
 
@@ -111,11 +117,11 @@ const all = {
   sizes,
   next,
   throws,
-  "upgrade": upgradeFrom("0.4.0"),
-  "rollback": upgradeFrom("0.5.0"),
-  "rollback-0.6.0": upgradeFrom("0.6.0"),
-  "rollback-0.7.0": upgradeFrom("0.7.0"),
-  "rollback-0.8.0": upgradeFrom("0.8.0")
+  "upgrade": upgradeAfter(
+    histories.finished,
+    `${lastRelease} is upgraded and rolled back, in turn and all at once, and is then upgraded for good`
+  ),
+  "upgrade-unfinished": upgradeAfter(histories.unfinished, "the same if its own upgrade was never finished")
 }
 
 export const recipeScenarios: ReadonlyArray<[string, Scenario]> = Object.entries(all)

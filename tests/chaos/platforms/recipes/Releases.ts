@@ -1,13 +1,10 @@
 /** The releases of the service in `shop`: projects that have installed a tarball. */
-import { checkOut, type Command, readOutput } from "@distkv/harness"
+import { type Command, readOutput } from "@distkv/harness"
 import { join, resolve } from "node:path"
-import { installTarball, packCheckout, withVersionsOf } from "../../client/Projects.ts"
+import { installTarball, packCheckout, packRelease, withVersionsOf } from "../../client/Projects.ts"
 
-/** The releases to which a cluster can be rolled back. */
-export type OldRelease = "0.4.0" | "0.5.0" | "0.6.0" | "0.7.0" | "0.8.0"
-
-/** `current` and `next` have the version under test, the latter with Next.js. */
-export type Release = "current" | "next" | OldRelease
+/** A released version, or `current` or `next` for the version under test, the latter with Next.js. */
+export type Release = string
 
 const findProject = (directory: string, release: Release): string => join(directory, `shop-${release}`)
 
@@ -27,13 +24,13 @@ export const findDistkv = (directory: string): Command => [
 export const installReleases = async (
   directory: string,
   releases: ReadonlySet<Release>,
-  given: { readonly [Name in "tarball" | `tarball-${OldRelease}`]?: string }
+  given: { readonly tarball?: string; readonly releases?: string }
 ): Promise<void> => {
   let current = given.tarball
   for (const release of releases) {
     const project = findProject(directory, release)
     const tarball = release !== "current" && release !== "next"
-      ? given[`tarball-${release}`] ?? packCheckout(join(directory, `packed-${release}`), checkOut(release).root)
+      ? packRelease(join(directory, `packed-${release}`), release, given.releases)
       : current ??= packCheckout(join(directory, "packed"))
     installTarball(project, resolve(tarball), [
       // This leaves out Effect, which neither the Promise API nor the command line needs.

@@ -56,7 +56,7 @@ export const secret: Scenario = {
   }
 }
 
-/** Makes a cluster by hand, as version 0.2.0 requires. */
+/** Makes a cluster of the last release by hand. */
 const startOldCluster = async (trial: Trial): Promise<void> => {
   const { fleet } = trial
   const program = [process.execPath, trial.setup.oldProgram] as const
@@ -76,7 +76,7 @@ const startOldCluster = async (trial: Trial): Promise<void> => {
 }
 
 export const upgrade: Scenario = {
-  description: "a cluster of 0.2.0 is moved to this mode node by node; then all its replicas are replaced",
+  description: "a hand-made cluster of the last release moves to this mode node by node; then all are replaced",
   usesStart: true,
   needsOldProgram: true,
   run: async (trial) => {

@@ -86,7 +86,7 @@ export const crashUnderFrameworks = async (project: string): Promise<ReadonlyArr
       faults.push(fault)
       replica.child = null
       // After a freeze, that replica's subscribers are closed, which ends its Rails. So it is replaced too.
-      await messages.throughCrash(owner, "kept", async () => {
+      await messages.throughCrash(owner, async () => {
         for (const signal of kind === "freeze" ? ["SIGSTOP", "SIGCONT"] as const : []) {
           child.kill(signal)
           await sleep(freezeMs)

@@ -3,6 +3,7 @@ import { end, until } from "@distkv/harness"
 import { join } from "node:path"
 import { setTimeout as sleep } from "node:timers/promises"
 import { atLeast, atMost, type Figure } from "../../run/Report.ts"
+import { lastRelease } from "../../upgrades/Releases.ts"
 import { installOldRelease } from "../RedisUpgrade.ts"
 import { type Replica, stallMs } from "../Replicas.ts"
 import type { Recipe } from "../RunScenarios.ts"
@@ -73,9 +74,9 @@ export const runJobs = async (
 
 export const runJobsThroughRollback = (
   project: string,
-  tarball: string | undefined
+  releases: string | undefined
 ): Promise<ReadonlyArray<Figure>> => {
-  const old = installOldRelease(project, "0.6.0", tarball)
+  const old = installOldRelease(project, lastRelease, releases)
   return runJobs(project, "volumes", [old, project, old])
 }
 
@@ -107,16 +108,16 @@ const stopWithHang = async (
   return { lost, seals }
 }
 
-export const compareHangs = async (project: string, tarball: string | undefined): Promise<ReadonlyArray<Figure>> => {
-  const old = installOldRelease(project, "0.6.0", tarball)
+export const compareHangs = async (project: string, releases: string | undefined): Promise<ReadonlyArray<Figure>> => {
+  const old = installOldRelease(project, lastRelease, releases)
   const figures: Array<Figure> = []
   for (const hang of hangs) {
     const [before, now] = await Promise.all([stopWithHang(old, hang), stopWithHang(project, hang)])
     const name = `${hang.clients}, signalled ${hang.signalled}`
     console.log(name, { before, now })
     figures.push(
-      atMost(`${name}: writes lost, against 0.6.0`, now.lost, before.lost, ""),
-      atLeast(`${name}: seals, against 0.6.0`, now.seals, before.seals, "")
+      atMost(`${name}: writes lost, against ${lastRelease}`, now.lost, before.lost, ""),
+      atLeast(`${name}: seals, against ${lastRelease}`, now.seals, before.seals, "")
     )
   }
   return figures

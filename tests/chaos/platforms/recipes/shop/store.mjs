@@ -1,4 +1,4 @@
-/** The store of a service that follows one of the manual's two recipes. It runs on 0.4.0 too. */
+/** The store of a service that follows one of the manual's two recipes. It runs on older releases too. */
 import { keyvStore, sessionStore } from "distkv/adapters"
 import { Op, open } from "distkv/promises"
 import session from "express-session"

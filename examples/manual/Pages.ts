@@ -2,6 +2,7 @@
 import * as fs from "node:fs"
 import * as os from "node:os"
 import * as path from "node:path"
+import { isDeepStrictEqual } from "node:util"
 
 export const root: string = path.join(import.meta.dirname, "../..")
 
@@ -26,8 +27,25 @@ export const readBlocks = (page: string): ReadonlyArray<Block> =>
     })
   )
 
+/** False for a block that is only shown, such as output, or commands that need something that tests lack. */
+const isExample = ({ language, marks }: Block): boolean =>
+  !marks.has("not run") && (marks.size > 0 || language === "ts" || language === "sh")
+
+const frozenFolder = "examples/manual/frozen/"
+
+/** True if today's page has other examples than its frozen copy, or is gone. */
+const hasChanged = (page: string): boolean =>
+  !pages.includes(page) || !isDeepStrictEqual(readBlocks(page).filter(isExample), readBlocks(frozenFolder + page))
+
+/** The pages whose examples are tested: today's, and those of 0.9.0 that differ from today's. */
+export const testedPages: ReadonlyArray<string> = [
+  ...pages,
+  ...fs.globSync("docs/**/*.md", { cwd: path.join(root, frozenFolder) }).sort().filter(hasChanged)
+    .map((page) => frozenFolder + page)
+]
+
 /** The page with the `@example`s of the source's comments. Each stands alone, and has no imports. */
-export const apiPage = "docs/reference/api.md"
+const apiPage = "docs/reference/api.md"
 
 const completeExample = (code: string): string =>
   `import { connect, Guard, Op, open } from "distkv/promises"\nimport { z } from "zod"\n${
@@ -39,7 +57,7 @@ export const readPrograms = (page: string): ReadonlyArray<string> => {
   const programs: Array<string> = []
   for (const { code, language, marks } of readBlocks(page)) {
     if (language !== "ts" || marks.size > 0) continue
-    if (page === apiPage) programs.push(completeExample(code))
+    if (page.endsWith(apiPage)) programs.push(completeExample(code))
     else programs.push(code.startsWith("import ") ? code : `${programs.pop() ?? ""}${code}`)
   }
   return programs

@@ -3,7 +3,7 @@ import { assert, it } from "@effect/vitest"
 import { execFileSync } from "node:child_process"
 import * as fs from "node:fs"
 import * as path from "node:path"
-import { pages, read, readBlocks, root } from "./Pages.ts"
+import { pages, read, readBlocks, root, testedPages } from "./Pages.ts"
 
 const files = execFileSync("git", ["ls-files", "--cached", "--others", "--exclude-standard"], {
   cwd: root,
@@ -35,9 +35,11 @@ it("every heading that a document links to exists", () => {
 })
 
 it("an example that is marked as tested is part of that file", () => {
-  const excerpts = pages.flatMap(readBlocks).filter(({ marks }) => marks.has("tested"))
+  const excerpts = testedPages.flatMap((page) =>
+    readBlocks(page).filter(({ marks }) => marks.has("tested")).map((block) => ({ ...block, page }))
+  )
   assert.isNotEmpty(excerpts)
-  for (const { code, marks } of excerpts) assert.include(read(marks.get("tested")!), code)
+  for (const { code, marks, page } of excerpts) assert.include(read(marks.get("tested")!), code, page)
 })
 
 it("a marked TypeScript example is tested elsewhere, or run by a command of its page", () => {

@@ -5,12 +5,12 @@ import * as path from "node:path"
 import { format } from "node:util"
 import { afterAll, assert, it, onTestFinished, vi } from "vitest"
 import { makeCompareAndSwap } from "./compareAndSwap.ts"
-import { listPromised, makeProject, pages, readPrograms } from "./Pages.ts"
+import { listPromised, makeProject, readPrograms, testedPages } from "./Pages.ts"
 
 const project = makeProject()
 afterAll(() => fs.rmSync(project, { recursive: true, force: true }))
 
-const programs = pages.flatMap((page) => readPrograms(page).map((code, i) => [page, i + 1, code] as const))
+const programs = testedPages.flatMap((page) => readPrograms(page).map((code, i) => [page, i + 1, code] as const))
 
 const slipWarning = /a transaction |a write to the collection /
 

@@ -7,7 +7,8 @@ import * as fs from "node:fs"
 import * as path from "node:path"
 import { assert, it, onTestFinished } from "vitest"
 import { freePort } from "../workflow/Processes.ts"
-import { type Block, listPromised, makeProject, pages, readBlocks, readPrograms, root } from "./Pages.ts"
+import types from "./frozen/recorded/types.json" with { type: "json" }
+import { type Block, listPromised, makeProject, readBlocks, readPrograms, root, testedPages } from "./Pages.ts"
 
 const isRun = ({ language, marks }: Block): boolean => language === "sh" && !marks.has("not run")
 
@@ -57,7 +58,7 @@ const runScript = async (script: string, cwd: string): Promise<string> => {
 }
 
 /** The commands of the internals are those of the repository, such as the one that runs this test. */
-const sessions = pages.filter((page) => !page.startsWith("docs/internals/") && readBlocks(page).some(isRun))
+const sessions = testedPages.filter((page) => !page.startsWith("docs/internals/") && readBlocks(page).some(isRun))
 
 it.each(sessions)("%s: the commands work as it says", async (page) => {
   const [folder, movePorts, blocks] = [makeFolder(), await choosePorts(), readBlocks(page)]
@@ -80,9 +81,20 @@ it.each(sessions)("%s: the commands work as it says", async (page) => {
   }
 })
 
-it("the TypeScript examples have no type errors", () => {
+/** A module that imports each type that 0.9.0 shows. A member of a namespace comes with that namespace. */
+const importFrozenTypes = (entry: string, names: string): string =>
+  names.split(" ").map((name, i) =>
+    name.includes(".")
+      ? `export type Type${i} = import("${entry}").${name}\n`
+      : `export type { ${name} } from "${entry}"\n`
+  ).join("")
+
+it("the TypeScript examples have no type errors, and the types of 0.9.0 exist", () => {
   const folder = makeFolder()
-  for (const page of pages) {
+  for (const [entry, names] of Object.entries(types)) {
+    fs.writeFileSync(path.join(folder, `${entry.replaceAll("/", "-")}.ts`), importFrozenTypes(entry, names))
+  }
+  for (const page of testedPages) {
     const files = readBlocks(page).filter(({ language, marks }) => language === "ts" && marks.has("file")).map((
       { code }
     ) => code)

@@ -43,7 +43,8 @@ let codeOptions: ReturnType<typeof loadCodeOptions> | undefined
 const buildNode = (options: NodeOptions, terms: string | null): Build =>
   Effect.gen(function*() {
     const table = yield* Effect.promise(() => codeOptions ??= loadCodeOptions())
-    const flaw = findFlaw(options, table)
+    // The terms of a shared node may be those of `distkv run`, which has nested settings.
+    const flaw = findFlaw(options, table) ?? (terms === null ? table.describeNestedOption(options) : undefined)
     if (flaw !== undefined) return yield* invalid(flaw)
     const { shared: _, ...own } = omitStartOptions(options)
     const { describeUnaskedFounding, expectClose, foundsUnasked, openNode, toServerOptions } = yield* Effect.promise(
@@ -79,7 +80,8 @@ export const openOnDisk = async (options: NodeOptions): Promise<DistKv> => {
   }
   // The process may change its working directory while the code is loaded.
   const base = process.cwd()
-  const flaw = findFlaw(options, await (codeOptions ??= loadCodeOptions()))
+  const table = await (codeOptions ??= loadCodeOptions())
+  const flaw = findFlaw(options, table) ?? table.describeNestedOption(options)
   if (flaw !== undefined) throw toError(invalid(flaw))
   const { openShared } = await import("../sharing/OpenShared.ts")
   return await openShared(options, base, buildNode)

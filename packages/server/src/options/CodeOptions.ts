@@ -1,6 +1,6 @@
 /** Checks options that a program gives in code against the table of settings. */
 import { Effect, Predicate } from "effect"
-import { findValue, getPath, listPaths, type SettingRow } from "./SettingRow.ts"
+import { findValue, getPath, listPaths, setPath, type SettingRow } from "./SettingRow.ts"
 import { settingTable } from "./SettingTable.ts"
 import { listEnvironment } from "./Variables.ts"
 import { listVariableWarnings, logWarnings } from "./VariableWarnings.ts"
@@ -15,6 +15,24 @@ export const optionNames: ReadonlySet<string> = new Set([...listTopNames(setting
 export const httpOptionNames: ReadonlySet<string> = new Set(
   listTopNames(settingTable.filter(({ needs }) => needs !== undefined))
 )
+
+/** The two paths of each setting that a server also takes inside `settings`, `transport` or `storage`. */
+const nestedPaths = settingTable.map(listPaths).flatMap(([nested = "", top]) =>
+  top === undefined ? [] : { nested, top }
+)
+
+/** Why `open`, which takes these settings only at the top, refuses the options; undefined if they have none nested. */
+export const describeNestedOption = (options: object): string | undefined => {
+  const found = nestedPaths.find(({ nested }) => getPath(options, nested) !== undefined)
+  return found && `open has no option "${found.nested}": give it as ${found.top}, at the top of the options`
+}
+
+/** The options with each of those settings at the top. */
+export const liftNestedOptions = (options: object): object =>
+  nestedPaths.reduce((lifted, { nested, top }) => {
+    const value = getPath(lifted, nested)
+    return value === undefined ? lifted : setPath(setPath(lifted, nested, undefined), top, value)
+  }, options)
 
 /** The other options by which a program can pass on what a variable says. */
 const substitutes: Readonly<Record<string, ReadonlyArray<string>>> = {

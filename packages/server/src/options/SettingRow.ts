@@ -27,7 +27,7 @@ export interface Definition {
   readonly ways?: ReadonlyArray<Way>
   /** The option without which it has no effect. */
   readonly needs?: "http" | "etcd"
-  /** A second path under which code can give it. If both are given, the nested one counts. */
+  /** A second path under which a server takes it; the nested one counts. `open` takes only the one at the top. */
   readonly alias?: string
   /** Its value is arbitrary text that no message may show. */
   readonly isSecret?: true

@@ -2,10 +2,10 @@
  * Every setting of a node that has a flag or a variable. The flags, the readers of variables, their warnings, the names
  * that `open` accepts and the reference all derive from this list.
  *
- * The paths are released: processes of different versions compare them when they share a directory.
+ * Processes of different versions compare the paths when they share a directory, so a path must not change.
  *
- * Each way of starting keeps its released defaults, and warns of the settings that it does not use: one that is ignored
- * in silence can lose data. An unknown variable is no error, because released programs start with such variables.
+ * Each way of starting has its own defaults, and warns of the settings that it does not use: one that is ignored
+ * in silence can lose data. An unknown variable is no error, because it may be meant for another version.
  */
 import {
   backupSettings,

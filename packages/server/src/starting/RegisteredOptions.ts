@@ -3,6 +3,7 @@ import { InvalidRequest } from "@distkv/core"
 import { defaultDataDir, SettingText } from "@distkv/core/internal"
 import { ConfigProvider, Effect, Result } from "effect"
 import { dirname, resolve } from "node:path"
+import { liftNestedOptions } from "../options/CodeOptions.ts"
 import { dropIdleSettings, readOptions } from "../options/ConfiguredOptions.ts"
 import { addLine, type DotEnv, readDotEnv } from "../options/DotEnv.ts"
 import { describeIgnored, isMarked, isUnmarkedStore } from "../options/DotEnvMark.ts"
@@ -39,7 +40,7 @@ const readVariables = Effect.fnUntraced(function*(
   )
   const { options: { process: { bootstrapIfNew: _, ...ofOpen }, ...node }, warnings } = dropIdleSettings(configured)
   return {
-    options: { redis: {}, ...node, ...ofOpen },
+    options: liftNestedOptions({ redis: {}, ...node, ...ofOpen }),
     warnings: [...listVariableWarnings(variables, unlessReadBy(way)), ...warnings]
   }
 })

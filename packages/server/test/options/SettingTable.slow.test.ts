@@ -14,6 +14,7 @@ import { type CommandOptions, makeNodeFlags, readCommandOptions } from "../../sr
 import { readTerms } from "../../src/cli/run/NodeTerms.ts"
 import { prepareConfiguredNode } from "../../src/composed/LayerEnvironment.ts"
 import { findContradiction } from "../../src/local/Contradictions.ts"
+import { describeNestedOption } from "../../src/options/CodeOptions.ts"
 import { dropIdleSettings, withServerDefaults } from "../../src/options/ConfiguredOptions.ts"
 import { findValue, getPath, type SettingRow, type Way, ways } from "../../src/options/SettingRow.ts"
 import { settingTable } from "../../src/options/SettingTable.ts"
@@ -158,6 +159,8 @@ for (const row of settingTable) {
         assert.lengthOf(warnings.filter((line) => line.startsWith(`${row.variable} `)), isHonoured ? 0 : 1, way)
         if (!isHonoured) continue
         expectOption(value, row, text, way)
+        // These options go to `open`.
+        if (way === "distkv/register") assert.isUndefined(describeNestedOption(value))
         if (!way.startsWith("distkv ") || row.flag === undefined) continue
         const byFlag = yield* withVariables(others, read(way, folder, others, [`--${row.flagName}=${text}`]))
         expectOption(byFlag.value, row, text, way)

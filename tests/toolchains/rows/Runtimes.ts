@@ -58,7 +58,7 @@ export const runtimes: Rows = {
     }
   },
   "bundle-tests": {
-    description: "the tests of the Promise API on the bundle, with the programs that were written for its release",
+    description: "the tests of the Promise API on the bundle",
     template: "node",
     check: async (project) => {
       const bundle = project.path("node_modules", "distkv", "dist", "promises", "index.mjs")

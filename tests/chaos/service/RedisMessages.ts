@@ -77,7 +77,7 @@ export class Messages {
     await this.#await("the publishers get replies", (pair) => pair.publisher.answered >= (aims.get(pair) ?? 0))
     const hasHeardAll = ({ heard }: Pair): boolean =>
       [...aims].every(([from, n]) => (heard.get(from.publisher.name) ?? 0) >= n)
-    await this.#await("messages arrive again", hasHeardAll)
+    await this.#await("messages arrive again", (pair) => !aims.has(pair) || hasHeardAll(pair))
     this.#isCrashing = false
     this.#counts.kept += others.length
   }

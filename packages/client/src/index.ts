@@ -67,38 +67,7 @@ export {
 } from "@distkv/jobs"
 export { Unreachable } from "./calls/Unreachable.ts"
 export type { ClientOptions, Tunnels } from "./connections/ClientOptions.ts"
-export {
-  AddMemberJson,
-  AddressJson,
-  ClusterJson,
-  CompactedJson,
-  CompactJson,
-  CurrentJson,
-  DeleteJson,
-  DeleteRangeJson,
-  EncryptionJson,
-  EntryJson,
-  LeaseText,
-  ListedJson,
-  ListJson,
-  LogIndexText,
-  MemberChangedJson,
-  MemberJson,
-  OutcomeJson,
-  ReadinessJson,
-  RemovedJson,
-  RevisionJson,
-  RevisionText,
-  RoleJson,
-  SessionJson,
-  SetJson,
-  SetManyJson,
-  TermText,
-  toEntry,
-  toOutcome,
-  TransferJson,
-  TransferredJson
-} from "./contract/Wire.ts"
+export { ClusterJson, EncryptionJson, MemberChangedJson, MemberJson } from "./contract/Wire.ts"
 export { type ClientError, DistKvClient } from "./DistKvClient.ts"
 export type { LeaseClient } from "./LeaseCalls.ts"
 export * as RemoteDistKv from "./RemoteDistKv.ts"

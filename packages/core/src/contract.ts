@@ -59,7 +59,6 @@ export {
   type WriteOutcome
 } from "./DistKv.ts"
 export {
-  type AlreadyOpened,
   type ClusterError,
   Compacted,
   CompareFailed,

@@ -1,4 +1,4 @@
-/** `@distkv/core`: the public interface. Names that only our own packages need belong in `internal.ts`. */
+/** `@distkv/core`: the service, its ports and their types. `packages/distkv/src` lists the names that are public. */
 export type { ValueFormat } from "./collections/Codec.ts"
 export { Collection } from "./collections/Collection.ts"
 export type {
@@ -136,29 +136,11 @@ export type {
 } from "./DistKvStatus.ts"
 export type { Changes, ReplacedEntry, WatchEvent, WatchMessage, WatchOptions, WatchRange } from "./DistKvWatch.ts"
 export { maxDeleteRange, maxTxnOperations, Outcome, SessionOwner } from "./domain/Command.ts"
-export {
-  compareKeys,
-  Entry,
-  type EntryMetadata,
-  isKey,
-  Key,
-  maxKeyBytes,
-  withoutValue,
-  withOwnValue
-} from "./domain/Entry.ts"
+export { compareKeys, Entry, type EntryMetadata, isKey, Key, maxKeyBytes, withoutValue } from "./domain/Entry.ts"
 export { ownFeatures } from "./domain/Features.ts"
 export type { EventPage, HistoryEvent, HistoryPlace, PreviousEntry } from "./domain/HistoryEvent.ts"
 export type { HostPort } from "./domain/HostPort.ts"
-export {
-  Address,
-  ClusterId,
-  HttpAddress,
-  Identity,
-  Incarnation,
-  NodeId,
-  PublicKey,
-  Refusal
-} from "./domain/Identity.ts"
+export { Address, ClusterId, Identity, Incarnation, NodeId, PublicKey, Refusal } from "./domain/Identity.ts"
 export { LeaseId, maxLeaseKeys, maxTtlMs } from "./domain/Lease.ts"
 export type { LogEntry } from "./domain/LogEntry.ts"
 export { SnapshotProgress } from "./domain/MemberReport.ts"
@@ -198,9 +180,9 @@ export {
   SessionId,
   Term
 } from "./domain/Position.ts"
-export { AccessRole, maxPrefixes, type Rights } from "./domain/Rights.ts"
+export { AccessRole, type Rights } from "./domain/Rights.ts"
 export { type SessionRow, SessionRowMap } from "./domain/SessionRow.ts"
-export { isSameSnapshot, MalformedSnapshot, SnapshotHeader, SnapshotId, type SnapshotRow } from "./domain/Snapshot.ts"
+export { MalformedSnapshot, SnapshotHeader, SnapshotId, type SnapshotRow } from "./domain/Snapshot.ts"
 export type {
   Comparison,
   TxnDeleteRangeResponse,
@@ -211,7 +193,7 @@ export type {
   TxnSetResponse
 } from "./domain/Txn.ts"
 export { maxMessageBytes } from "./formats/MessageLayout.ts"
-export { decodeMessage, encodedSize, encodeMessage, MalformedMessage, SharedEncoding } from "./formats/PeerCodec.ts"
+export { decodeMessage, encodeMessage, MalformedMessage, SharedEncoding } from "./formats/PeerCodec.ts"
 export { entryAt, flawOfRecord, readRecord } from "./formats/RecordCodec.ts"
 export { type SnapshotHandler, SnapshotReader } from "./formats/SnapshotReader.ts"
 export { SnapshotWriter } from "./formats/SnapshotWriter.ts"

@@ -9,7 +9,6 @@ export {
   type MetricsOptions,
   type NodeOptions,
   type RedisOptions,
-  type ServerConfig,
   ServerLayer,
   type ServerOptions,
   type TlsFiles

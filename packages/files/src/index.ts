@@ -8,5 +8,5 @@ export { type FileLock, lockFile, tryLock, tryLockFile } from "./locks/FileLock.
 export type { PendingFile } from "./PendingFile.ts"
 export { exists, readFileIfPresent } from "./present.ts"
 export { removeFile, removeLeftovers, removeLeftoversSync } from "./removing.ts"
-export { openPending, replaceFile, replaceFileSync, type ReplaceOptions } from "./replaceFile.ts"
+export { openPending, replaceFile, replaceFileSync } from "./replaceFile.ts"
 export { temporaryOf } from "./Replacement.ts"

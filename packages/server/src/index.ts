@@ -4,12 +4,5 @@ export { DistKvDashboard } from "./mounted/DistKvDashboard.ts"
 export { DistKvMetrics, type MetricsOptions } from "./mounted/DistKvMetrics.ts"
 export type { DashboardOptions } from "./mounted/MountOptions.ts"
 export type { HttpLimits } from "./options/HttpSettings.ts"
-export type {
-  Listen,
-  NodeOptions,
-  RedisOptions,
-  ServerConfig,
-  ServerOptions,
-  TlsFiles
-} from "./options/ServerConfig.ts"
+export type { Listen, NodeOptions, RedisOptions, ServerOptions, TlsFiles } from "./options/ServerConfig.ts"
 export * as ServerLayer from "./ServerLayer.ts"

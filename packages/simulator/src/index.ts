@@ -6,13 +6,7 @@
  * random faults. `SimCluster` is the simulated world, driven step by step. `testStorage` and `testTransport` run the
  * contract tests of your own Layers. The other exports are their parts.
  */
-export {
-  checkLinearizable,
-  type CheckOptions,
-  type Model,
-  type Operation,
-  type Verdict
-} from "./clients/Linearizability.ts"
+export { checkLinearizable, type Model, type Operation } from "./clients/Linearizability.ts"
 export type { MissingPart, RegisterTest } from "./contracts/ContractTest.ts"
 export { type StorageUnderTest, testStorage } from "./contracts/testStorage.ts"
 export { testTransport, type TransportUnderTest } from "./contracts/testTransport.ts"

@@ -3,23 +3,16 @@ export { StateMachine } from "@distkv/core/internal/simulator"
 export { simulateBucket } from "./bucket/BucketStorm.ts"
 export { BucketWorld } from "./bucket/BucketWorld.ts"
 export { objectStoreLaws } from "./bucket/ObjectStoreLaws.ts"
-export { type AppendInput, appendModel, type AppendOutput } from "./clients/AppendModel.ts"
-export {
-  type EntryInput,
-  entryModel,
-  type EntryOutput,
-  type EntryState,
-  type ShownEntry
-} from "./clients/EntryModel.ts"
+export { type EntryInput, entryModel, type EntryOutput, type ShownEntry } from "./clients/EntryModel.ts"
 export { History } from "./clients/History.ts"
 export { SequentialStore } from "./clients/SequentialStore.ts"
 export { executeTxn } from "./clients/SequentialTxn.ts"
 export { StoreMoments } from "./clients/StoreMoments.ts"
 export { drawTxn, responseText } from "./clients/TxnCalls.ts"
 export { runWatcher } from "./clients/WatchCalls.ts"
-export { addCounts, Coverage, type CoverageTotals, missingFrom, wholeRunClasses } from "./Coverage.ts"
+export { addCounts, missingFrom } from "./Coverage.ts"
 export { Adversary } from "./faults/Adversary.ts"
-export { auditIndexes, findNewDuplicates } from "./indexes/IndexAudit.ts"
+export { findNewDuplicates } from "./indexes/IndexAudit.ts"
 export { compareValueLists, compareValues, type Value as IndexValue } from "./indexes/IndexModel.ts"
 export { drawRecord, specs as indexSpecs } from "./indexes/IndexWrites.ts"
 export { exclusiveReadLease } from "./invariants/consensus/ExclusiveReadLease.ts"
@@ -37,25 +30,14 @@ export { replaceOldest, simulateReplacements } from "./replicas/Rolling.ts"
 export { simulateReplicas } from "./replicas/Storm.ts"
 export { Writer } from "./replicas/Writer.ts"
 export { MemberLanes } from "./service/MemberLanes.ts"
-export {
-  clockRates,
-  drawPlan,
-  isQuiet,
-  isSlow,
-  type Pace,
-  planOf,
-  type PlanOverrides,
-  type SimPlan,
-  tokenOf
-} from "./SimPlan.ts"
-export { replayCommand, type SimReport, simulatePlan } from "./Simulation.ts"
+export { drawPlan, planOf, tokenOf } from "./SimPlan.ts"
+export { simulatePlan } from "./Simulation.ts"
 export { sampleToken } from "./TokenLoad.ts"
 export { ClosedLinks } from "./world/ClosedLinks.ts"
 export { crashPoints } from "./world/CrashPoint.ts"
 export { membershipOf } from "./world/Founding.ts"
-export { atLevel, finishUpgrade, readProgramLevel, setLevel } from "./world/Levels.ts"
+export { atLevel, finishUpgrade, setLevel } from "./world/Levels.ts"
 export { messageText } from "./world/MessageText.ts"
-export { noCounts } from "./world/NetworkFaults.ts"
 export { SilentLinks } from "./world/SilentLinks.ts"
 export { publicKeyOf } from "./world/SimEndpoint.ts"
 export { makeExpiryIndex } from "./world/SimExpiryIndex.ts"

@@ -14,5 +14,5 @@ export {
 export { FrameLink } from "./FrameLink.ts"
 export { FrameReader } from "./FrameReader.ts"
 export * from "./Frames.ts"
-export { Sender, type SenderOwner } from "./Sender.ts"
+export { Sender } from "./Sender.ts"
 export { writeValue } from "./Values.ts"

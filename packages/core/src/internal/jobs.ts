@@ -5,7 +5,6 @@
 export { runCodec, schemaCodec } from "../collections/Codec.ts"
 export { writeJson } from "../collections/Json.ts"
 export { type ClaimResponse, maxClaimedJobs, maxRunningLimit } from "../domain/calls/JobClaim.ts"
-export { makeUpgradeClaim } from "../domain/calls/UpgradeRequest.ts"
 export { compareKeys } from "../domain/Entry.ts"
 export { maxTtlMs } from "../domain/Lease.ts"
 export { expectCloseOf } from "../ExpectClose.ts"
@@ -16,11 +15,9 @@ export {
   findReadyRange,
   idIn,
   makeQueueKeys,
-  maxClaimedBytes,
   parsePlace,
   placeOf,
   priorities,
-  type Progress,
   type QueueKeys,
   readProgress,
   type Ready,
@@ -30,15 +27,7 @@ export {
   sortable,
   textOf
 } from "../formats/JobRecord.ts"
-export {
-  countLoss,
-  describeExhaustion,
-  isLastChance,
-  isSuspect,
-  toDelayed,
-  toReturned,
-  toRunning
-} from "../formats/JobState.ts"
+export { countLoss, describeExhaustion, isLastChance, isSuspect, toDelayed, toReturned } from "../formats/JobState.ts"
 export { checkOptions, refuse, schemaRule } from "../recipes/Arguments.ts"
 export { observeHandler, rejectPayload } from "../recipes/HandlerObserver.ts"
 export type { ProcessLease } from "../recipes/leases/ProcessLease.ts"

@@ -11,24 +11,14 @@ import type {
 } from "../DistKv.ts"
 import { InvalidRequest } from "../DistKvError.ts"
 import type { Revision } from "../domain/Position.ts"
-import {
-  callNames,
-  checkBound,
-  type Checked,
-  checkFlag,
-  checkKeys,
-  checkRevision,
-  checkTimeout,
-  invalid
-} from "./Checks.ts"
+import { callNames, checkBound, type Checked, checkFlag, checkRevision, checkTimeout, invalid } from "./Checks.ts"
 import type { Page } from "./Page.ts"
-import { checkSetMany, writeOptions } from "./WriteChecks.ts"
+import { writeOptions } from "./WriteChecks.ts"
 
-export { isAttaching } from "./AttachChecks.ts"
 export { keyOf, leaseOf, ttlOf } from "./Checks.ts"
 export { grantOf } from "./GrantChecks.ts"
 export { keyPlaceOf, placeOf } from "./SessionChecks.ts"
-export { type CheckedWatch, watchOf } from "./WatchChecks.ts"
+export { watchOf } from "./WatchChecks.ts"
 export { compactCommand, deleteCommand, deleteRangeCommand, setCommand } from "./WriteChecks.ts"
 
 const defaultLimit = 1000
@@ -80,13 +70,6 @@ export const demandOf = (options: ReadOptions | undefined, isPage = false): Chec
 /** The revision that a read asks for; null for the present one. */
 export const atOf = (options: AtRevision | undefined): Checked<Revision | null> =>
   checkRevision("atRevision", options?.atRevision, 0)
-
-/** Released programs expect this and `setManyCommand` to refuse an empty batch, which the calls themselves accept. */
-export const keysOf: typeof checkKeys = (keys) =>
-  keys?.length === 0 ? invalid("name at least one key") : checkKeys(keys)
-
-export const setManyCommand: typeof checkSetMany = (entries, maxBytes) =>
-  entries?.length === 0 ? invalid("name at least one entry") : checkSetMany(entries, maxBytes)
 
 export const pageOf = (options: ListOptions | undefined): Checked<Page> => {
   const limit = options?.limit ?? defaultLimit

@@ -2,7 +2,7 @@
 import type { DurationInput, SettingsInput } from "@distkv/core"
 import type { LmdbStorage } from "@distkv/storage-lmdb"
 import type { SecretOptions, SshTransportOptions, Trust } from "@distkv/transport-ssh"
-import type { Duration, Redacted } from "effect"
+import type { Redacted } from "effect"
 import type { AccessOptions } from "../access/Gate.ts"
 import type { BucketOptions } from "../bucket/BucketOptions.ts"
 import type { HttpLimits } from "./HttpSettings.ts"
@@ -51,34 +51,6 @@ export interface RedisOptions {
    * store that has served Redis before 0.7.0.
    */
   readonly closeSubscribers?: boolean | undefined
-}
-
-/** `ServerOptions` with a value for each field. */
-export interface ServerConfig {
-  /** The data directory, which holds the node's keys, identity, log and state. */
-  readonly dataDir: string
-  /** The address to listen on for other nodes, over SSH. */
-  readonly raft: Listen
-  /** The address to listen on for clients, over HTTP. */
-  readonly http: Listen
-  /** The node's id, set at its first start; undefined for a random id. */
-  readonly nodeId: string | undefined
-  /** The `host:port` at which other nodes reach this one, if it differs from `raft`. */
-  readonly advertise: string | undefined
-  /** Create a new cluster with this node as its only member, if the directory is new. */
-  readonly bootstrap: boolean
-  readonly electionTimeout: Duration.Duration
-  readonly heartbeat: Duration.Duration
-  /** How much faster one member's clock may run than another's, as a fraction; undefined disables lease reads. */
-  readonly clockDrift: number | undefined
-  /** Which keys are accepted: only those in `authorized.keys` (`file`), or also those of members (`members`). */
-  readonly trust: Trust
-  /** Accept only deletes when less disk space than this is free, in bytes. */
-  readonly diskReserveBytes: number | undefined
-  /** The path of the mark file, which detects outdated data; undefined for `mark` in the data directory. */
-  readonly markFile: string | undefined
-  /** Other settings of the node, such as limits. They take precedence over the fields above. */
-  readonly settings?: SettingsInput | undefined
 }
 
 /** The options of `ServerLayer.layer`. The defaults are those of `distkv start`. */

@@ -216,9 +216,6 @@ export class KeepAliveBatch {
   }
 }
 
-/** The name under which `KeepAliveBatch` was released. */
-export { KeepAliveBatch as LeaseQuestions }
-
 const isFinal = ({ _tag }: ReadError): boolean =>
   _tag === "InvalidRequest" || _tag === "Shutdown" || _tag === "StorageFailed"
 

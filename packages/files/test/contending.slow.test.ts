@@ -11,7 +11,7 @@ import { temporaryFolder } from "./folders.ts"
 
 const program = join(import.meta.dirname, "children/contend.ts")
 
-const start = (kind: "new" | "old" | "forking"): ChildProcess => {
+const start = (kind: "descriptor" | "sqlite" | "forking"): ChildProcess => {
   const child = fork(program, [kind], { execArgv: [], stdio: ["ignore", "ignore", "inherit", "ipc", "pipe"] })
   onTestFinished(() => {
     child.kill("SIGKILL")
@@ -33,23 +33,26 @@ const kill = async (child: ChildProcess): Promise<void> => {
 
 const makePath = async (): Promise<string> => join(await temporaryFolder(), "lock")
 
-it.for(["new", "old"] as const)("a lock whose holder has read its file excludes the %s kind", async (kind) => {
-  const [path, rival] = [await makePath(), start(kind)]
-  const lock = tryLock(path)
-  fs.readFileSync(path)
-  assert.isNull(tryLock(path))
-  assert.isFalse(await takes(rival, path))
-  lock?.release()
-  assert.isTrue(await takes(rival, path))
-  assert.isNull(tryLock(path))
-})
+it.for(["descriptor", "sqlite"] as const)(
+  "a lock whose holder has read its file excludes the %s kind",
+  async (kind) => {
+    const [path, rival] = [await makePath(), start(kind)]
+    const lock = tryLock(path)
+    fs.readFileSync(path)
+    assert.isNull(tryLock(path))
+    assert.isFalse(await takes(rival, path))
+    lock?.release()
+    assert.isTrue(await takes(rival, path))
+    assert.isNull(tryLock(path))
+  }
+)
 
-it("a refused attempt does not release an older version's lock in the same process", async () => {
+it("a refused attempt does not release SQLite's lock in the same process", async () => {
   const path = await makePath()
-  const old = lockWithSqlite(path)
+  const held = lockWithSqlite(path)
   assert.isNull(tryLock(path))
-  assert.isFalse(await takes(start("new"), path))
-  old?.close()
+  assert.isFalse(await takes(start("descriptor"), path))
+  held?.close()
 })
 
 it("a stopped process keeps its lock, and a killed one leaves none, even if its child lives on", async () => {
@@ -58,7 +61,7 @@ it("a stopped process keeps its lock, and a killed one leaves none, even if its 
   holder.kill("SIGSTOP")
   assert.isNull(tryLock(path))
   await kill(holder)
-  assert.isTrue(await takes(start("old"), path))
+  assert.isTrue(await takes(start("sqlite"), path))
   const echo = holder.stdio[4] as Duplex
   echo.write("alive")
   assert.strictEqual(String(await once(echo, "data")), "alive")
@@ -71,7 +74,7 @@ it("threads exclude each other, and a terminated thread leaves no lock", async (
   assert.isTrue(await takes(first, path))
   assert.isFalse(await takes(second, path))
   await second.terminate()
-  const rival = start("new")
+  const rival = start("descriptor")
   assert.isFalse(await takes(rival, path))
   await first.terminate()
   assert.isTrue(await takes(rival, path))
@@ -80,7 +83,7 @@ it("threads exclude each other, and a terminated thread leaves no lock", async (
 it("exactly one of several processes gets the lock of a killed one", async () => {
   const folder = await temporaryFolder()
   const paths = Array.from({ length: 200 }, (_, n) => join(folder, String(n)))
-  const [holder, rivals] = [start("new"), Array.from({ length: 5 }, () => start("new"))]
+  const [holder, rivals] = [start("descriptor"), Array.from({ length: 5 }, () => start("descriptor"))]
   for (const path of paths) assert.isTrue(await takes(holder, path))
   await kill(holder)
   for (const path of paths) {

@@ -4,7 +4,7 @@
  *     parent/<hash of entity>, child/<hash of entity>    the name of the other run, as JSON; written in pairs
  *     awaits/<hash of name>                              the name of a deferred that the run has waited for, as JSON
  *
- * Version 0.2.0 neither writes nor reads them.
+ * A stored run may have none, since 0.2.0 did not write them.
  */
 import { Guard, Op, type Ops } from "@distkv/core"
 import { Effect, Option } from "effect"

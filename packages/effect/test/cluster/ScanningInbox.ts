@@ -1,4 +1,4 @@
-/** The inbox in its plainest form, as a reference: each read lists and sorts everything, as version 0.2.0 does. */
+/** The inbox in its plainest form, as a reference: each read lists and sorts everything. */
 import type { DistKv } from "@distkv/core"
 import { Effect, Stream } from "effect"
 import { textOf } from "../../src/cluster/Failures.ts"

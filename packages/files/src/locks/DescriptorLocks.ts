@@ -6,9 +6,9 @@
  *
  * A POSIX lock would end when an embedding service reads the file. A socket in the directory would make `fs.cp` fail, a
  * marker in the file would prevent a downgrade after a crash, and a heartbeat would expire while its holder is paused.
- * `fs-native-extensions` has no binary for musl, and crashes Deno. Locking the same file as older versions lets the two
- * exclude each other. LMDB's table of readers gets such locks too, so that a tool that opens `state.mdb` cannot reset
- * it.
+ * `fs-native-extensions` has no binary for musl, and crashes Deno. A process without `koffi` locks the same file
+ * through SQLite, so the two exclude each other. LMDB's table of readers gets such locks too, so that a tool that opens
+ * `state.mdb` cannot reset it.
  */
 import type Koffi from "koffi"
 import { constants } from "node:os"

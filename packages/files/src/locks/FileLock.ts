@@ -2,8 +2,8 @@
  * Locks between threads and processes, for data directories and for files that are read, changed and written back.
  *
  * The operating system holds a lock for one descriptor, which children do not inherit. It ends with its process or
- * thread, even if that is killed, and lasts whatever else the process opens. It conflicts with the lock that older
- * versions take through SQLite, which is also used where descriptors cannot be locked.
+ * thread, even if that is killed, and lasts whatever else the process opens. It conflicts with SQLite's lock, which
+ * is used where descriptors cannot be locked.
  */
 import { closeSync, fchmodSync, fchownSync, fstatSync, openSync, statSync } from "node:fs"
 import { dirname } from "node:path"
@@ -82,7 +82,7 @@ const takeWithDescriptor = (path: string, descriptor: number): TakenLock | strin
 export const takeLock = (path: string): TakenLock | null => {
   makeLockFile(path)
   if (process.platform === "win32") return takeWithSqlite(path, null)
-  // If this process holds SQLite's lock, as an older copy of this module would, closing a descriptor would release it.
+  // If this process holds SQLite's lock, through a copy of this module without `koffi`, a close would release it.
   if (isLocked(path)) return null
   const descriptor = openSync(path, "r+")
   let taken: TakenLock | string | null = null

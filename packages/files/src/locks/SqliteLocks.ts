@@ -1,5 +1,5 @@
 /**
- * The locks that Node's built-in SQLite takes on an empty file, which versions up to 0.3.0 rely on. Except on Windows
+ * The locks that Node's built-in SQLite takes on an empty file, for installs without `koffi`. Except on Windows
  * they are POSIX record locks, which end as soon as their process closes any descriptor of the file. SQLite itself
  * closes none while the process holds a lock.
  */

@@ -51,7 +51,6 @@ export const testGuard = (own: number, writer: Writer): "held" | "free" | "unkno
 
 /** Who is not kept out by this guard alone. */
 export const describeUnguarded = (guard: Guard | undefined): string => {
-  const older = "a version up to 0.3.0"
   if (guard === undefined || process.platform !== "linux") return "a second process"
-  return guard === "proc" ? `another container or ${older}` : `a container without the program flock, or ${older},`
+  return guard === "proc" ? "another container" : "a container without the program flock"
 }

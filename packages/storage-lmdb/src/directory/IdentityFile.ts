@@ -6,7 +6,7 @@ import { Schema } from "effect"
 import { crc32 } from "node:zlib"
 import { describeCause, newerFormat } from "../io/Failure.ts"
 
-/** Format 2 has a pledge. A file without one has format 1, which all versions read. */
+/** Format 2 has a pledge. A file without one has format 1. */
 export const identityFormat = 2
 
 const Content = Schema.Struct({
@@ -34,7 +34,7 @@ const plain = ({ clusterId, founding, incarnation, nodeId, pledge, raftPort, ref
   ...(pledge === undefined ? {} : { pledge: inOrder(pledge) })
 })
 
-/** These fields are outside the checksum, so that versions which do not know them still read the file. */
+/** These fields are outside the checksum, so that a field can be added without a new format. */
 const whole = ({ declinedVote, replacedBy, ...identity }: Identity): Identity => ({
   ...plain(identity),
   ...(replacedBy === undefined ? {} : { replacedBy }),

@@ -1,5 +1,5 @@
 /**
- * Builds the index of expiring keys for a state that an older version wrote last, in many small commits. Only the last
+ * Builds the index of expiring keys for a state that lacks a current one, in many small commits. Only the last
  * one makes the index valid, so after a crash the next start begins again.
  */
 import type { LogIndex } from "@distkv/core"

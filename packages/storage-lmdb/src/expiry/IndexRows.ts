@@ -1,12 +1,12 @@
 /**
  * The sub-database `expiry`: an index of `sessions`, which may have millions of rows of expiring keys. It is derived
- * from those rows and is in no snapshot. Older versions ignore it, so it needs no new format.
+ * from those rows and is in no snapshot. It is built again if it is missing, so it needs no format.
  *
  * A key begins with the byte of its section. Its numbers are u64 big-endian, and the lease 0 stands for times to live.
  *
  * | section | rest of the key | value |
  * |---|---|---|
- * | 1 | | the index of the last applied entry. If the state has another, an older version has changed it |
+ * | 1 | | the index of the last applied entry. If the state has another, the index is outdated |
  * | 2 | lease | the number of its keys |
  * | 3 | the key of a row of another table | |
  * | 4 | lease, until, the key of the row | |

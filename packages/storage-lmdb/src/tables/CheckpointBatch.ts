@@ -82,7 +82,7 @@ export class CheckpointBatch {
     return past === null ? null : { ...past.past, ...this.links.meta, swept: this.swept!.swept }
   }
 
-  /** The history without a readable past, as version 0.1.0 writes it. */
+  /** The history without a readable past, for a checkpoint during the replay of a log of 0.1.0. */
   private async addEvents(): Promise<void> {
     const { batch, checkpoint: { history, meta: { compactRevision } }, tables, turns, writer } = this
     removeBlocks(tables, batch, compactRevision)

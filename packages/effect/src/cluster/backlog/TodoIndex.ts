@@ -21,7 +21,7 @@ export interface Todo {
   modRevision: number
   /** The `modRevision` up to which a read has returned everything. */
   handled: number
-  /** The checksum of its entity. Version 0.2.0 does not store it. */
+  /** The checksum of its entity. It is unknown for an empty entry, as 0.2.0 stored them. */
   entity: number
   place: "scheduled" | "ready" | "taken" | "idle" | "deleted"
   /** Its indexes in the heaps. */

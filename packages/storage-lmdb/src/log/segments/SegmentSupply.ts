@@ -1,7 +1,7 @@
 /**
  * Makes the files of new segments, and reuses or removes those of unneeded ones. Calls must not overlap.
  *
- * Unneeded segments go oldest first, because versions up to 0.4.0 refuse a gap. If another program has the oldest one
+ * Unneeded segments go oldest first, so that those which remain have no gap. If another program has the oldest one
  * open, all are left for later, so that no step waits for that program.
  */
 import { isInUse, type RetryOptions } from "@distkv/files/internal"

@@ -2,6 +2,7 @@
 import { DistKv, DistKvLayer } from "@distkv/core"
 import { DistKvRetention } from "@distkv/effect"
 import * as Inspection from "@distkv/effect/internal"
+import { listFailed, openQueue, resolveFailed } from "@distkv/jobs/internal/reports"
 import { assert, it } from "@effect/vitest"
 import { Clock, Effect, Layer, Schedule } from "effect"
 import { DurableDeferred } from "effect/workflow"
@@ -44,12 +45,12 @@ it.live("the runs and elements of 0.2.0 are shown, go on running, and are delete
     yield* kv.setMany(Object.entries(stored))
     const sofa = ["Order 1 suspended", "Shipment 1 suspended"] as const
     yield* expectRuns(["Order 0 suspended", sofa[0], "Order 2 succeeded", sofa[1], "Shipment 2 succeeded"])
-    const queue = Inspection.openQueue(kv, "queue/", "shop/mail")
-    const { items: [failed] } = yield* Inspection.listFailed(queue, { limit: 10, textLength: 100 })
+    const queue = openQueue(kv, "queue/", "shop/mail")
+    const { items: [failed] } = yield* listFailed(queue, { limit: 10, textLength: 100 })
     assert.include(failed, { id: "m1", payload: `"hello"`, cause: null })
 
     yield* Effect.gen(function*() {
-      yield* Inspection.resolveFailed(queue, failed!.handle, "retry")
+      yield* resolveFailed(queue, failed!.handle, "retry")
       assert.strictEqual(yield* (yield* mail).take(Effect.succeed), "hello")
       const approval = DurableDeferred.make("approval")
       const executionId = yield* Order.executionId({ id: 0, item: "piano" })

@@ -2,7 +2,7 @@ import { DistKv, DistKvLayer, InvalidRequest, Overloaded } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Array as Arr, Effect, Layer } from "effect"
 import { KeyValueStore } from "effect/persistence"
-import { DistKvKeyValueStore } from "../src/index.ts"
+import { DistKvKeyValueStore, type PrefixOption } from "../src/index.ts"
 import { build, connect, type Kv, over } from "./Processes.ts"
 import { freshPrefix, stores } from "./Stores.ts"
 
@@ -62,7 +62,7 @@ const laws = (layer: Layer.Layer<KeyValueStore.KeyValueStore>): void => {
 }
 
 const openOn = (kv: Kv, prefix: string) =>
-  build(KeyValueStore.KeyValueStore, over(kv, DistKvKeyValueStore.layer({ prefix })))
+  build(KeyValueStore.KeyValueStore, over(kv, DistKvKeyValueStore.layer({ prefix } satisfies PrefixOption)))
 
 describe("Effect's KeyValueStore in memory", () => {
   laws(KeyValueStore.layerMemory)

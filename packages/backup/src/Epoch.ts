@@ -25,8 +25,7 @@ import {
   type RaftNode,
   SnapshotRenewal,
   stepsPerMs,
-  takeoverLease,
-  toLevelField
+  takeoverLease
 } from "@distkv/core/internal/backup"
 import { Effect, type Scope, Stream } from "effect"
 import type { Chain, ChainError } from "./chain/Chain.ts"
@@ -66,7 +65,7 @@ export const soleMembership = ({ state }: RaftNode, expect: number | null): Memb
   return {
     ...founding({ id, incarnation, publicKey, address, http }),
     features: ownFeatures,
-    ...toLevelField(state.parts.level()),
+    level: state.parts.level(),
     ...(expect !== null && { upkeep: { expect, changeCount: 0, changes: [] } })
   }
 }

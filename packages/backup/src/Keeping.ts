@@ -101,11 +101,11 @@ export class Keeping {
   })
 
   private isSnapshotDue(tail: Link): boolean {
-    const { appender, keepMs, leastChainBytes, node } = this.parts
+    const { appender, keepMs, leastChainBytes } = this.parts
     const { base, last, weight } = tail
     if (base === null || appender.hasGap(tail) || weight > Math.max(base.bytes, leastChainBytes)) return true
     const hasSpareHistory = base.historyFrom === undefined &&
-      appender.pastReaders.chooseContent(tail, node.state.machine.membership) === "present"
+      appender.pastReaders.chooseContent(tail) === "present"
     const ageMs = Math.abs(appender.clock.now() - (base.at ?? 0))
     // An unchanged state is renewed too, since a bucket may archive old objects or retire their encryption key.
     return ageMs >= (last.index > base.index || hasSpareHistory ? keepMs / snapshotsPerKeep : keepMs)

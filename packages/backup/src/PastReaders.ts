@@ -4,8 +4,8 @@
  *
  * Invariant (I154): no entry follows a snapshot in the chain if it would fail for the history that the snapshot lacks.
  */
-import type { LogEntry, Membership, SnapshotContent } from "@distkv/core"
-import { commandKind, decodeCommand, hasFeature } from "@distkv/core/internal/backup"
+import type { LogEntry, SnapshotContent } from "@distkv/core"
+import { commandKind, decodeCommand } from "@distkv/core/internal/backup"
 import type { Base, Link } from "./chain/Record.ts"
 
 /** The oldest revision on which the changes of an entry depend; infinite if they depend on none. */
@@ -49,9 +49,8 @@ export class PastReaders {
     return base?.historyFrom !== undefined && this.refused === last.index + 1
   }
 
-  /** A leader of version 0.4.0 appends any entry, so the history is left out only once no such leader can return. */
-  chooseContent({ base }: Link, membership: Membership): SnapshotContent {
-    return hasFeature(membership, "level") && this.latest <= (base?.index ?? 0) ? "present" : "whole"
+  chooseContent({ base }: Link): SnapshotContent {
+    return this.latest <= (base?.index ?? 0) ? "present" : "whole"
   }
 
   /** False if entries that were appended during the upload of a snapshot may need the history that it lacks. */

@@ -21,6 +21,7 @@ import {
   encodeCommand,
   flawOfFeatures,
   loadTables,
+  ProgramLevel,
   stamp,
   StateMachine
 } from "@distkv/core/internal/backup"
@@ -95,7 +96,7 @@ export class Replayed {
             ? cause
             : new StorageFailed({ message: `the backup cannot be applied: ${describeThrown(cause)}`, cause })
       })
-      const flaw = flawOfFeatures(machine.membership.features ?? 0, machine.membership.level)
+      const flaw = flawOfFeatures(machine.membership.features ?? 0, machine.membership.level, (yield* ProgramLevel)())
       if (flaw !== null) return yield* new StorageFailed({ message: flaw })
       yield* isCheckpointDue(machine) ? this.checkpoint : Effect.yieldNow
     }
@@ -132,7 +133,7 @@ const install = Effect.fnUntraced(function*(
     "MalformedSnapshot",
     ({ message }) => chain.unusable(snapshotsPrefix + base.folder, `cannot be read: ${message}`)
   )
-  const flaw = flawOfFeatures(membership.features ?? 0, membership.level)
+  const flaw = flawOfFeatures(membership.features ?? 0, membership.level, (yield* ProgramLevel)())
   if (flaw !== null) return yield* new StorageFailed({ message: flaw })
   const machine = new StateMachine(store, null)
   machine.replace()

@@ -38,7 +38,7 @@ export const uploadSnapshot = Effect.fnUntraced(function*(
   opened(state.machine.checkpointed)
   yield* appender.alignClock
   const at = appender.clock.now()
-  const content = appender.pastReaders.chooseContent(tail, state.machine.membership)
+  const content = appender.pastReaders.chooseContent(tail)
   return yield* Effect.scoped(Effect.gen(function*() {
     const snapshot = yield* stateStore.snapshot(state.clusterId, content)
     if (snapshot === null) return yield* new SnapshotUnwritten({ message: "the node has no checkpoint yet" })

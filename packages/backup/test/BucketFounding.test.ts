@@ -37,6 +37,16 @@ describe("with a bucket", () => {
     world.replicas.run(10 * T)
     assert.strictEqual(world.replicas.isReady("r2"), ephemeral, "I148")
   })
+
+  // fails-with: founds-beside-an-unreadable-replica
+  it("an ephemeral replica does not go on without a peer whose replies it cannot read", () => {
+    const world = new BucketWorld({ settings: { ephemeral: true } })
+    world.replicas.network.changeMeeting = (from, to, text) =>
+      from !== to && text.includes('"standing":') ? text.replace('"level":', '"other":') : text
+    world.add(2)
+    world.replicas.run(10 * T)
+    assert.deepStrictEqual(["r1", "r2"].map((id) => world.replicas.isReady(id)), [false, false])
+  })
 })
 
 /** The replicas claim the bucket, and crash before they learn of it. Returns their proposal. */

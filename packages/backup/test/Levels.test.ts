@@ -1,7 +1,7 @@
 /** I140: a start from the bucket keeps the level of its data, and the time that is left for a rollback. */
 import { DistKv, Transaction } from "@distkv/core"
-import { findNodeCalls } from "@distkv/core/internal/simulator"
-import { BucketWorld, finishUpgrade, setLevel, T } from "@distkv/simulator/internal"
+import { findNodeCalls, ownLevel } from "@distkv/core/internal/simulator"
+import { BucketWorld, finishUpgrade, nextLevel, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { Array as Arr, Effect } from "effect"
 import { leaderOf, write } from "./worlds.ts"
@@ -17,27 +17,23 @@ const startAnew = (world: BucketWorld): void => {
   world.awaitServing()
 }
 
-it.each([1, 2, 3, 4])(
-  "a start from the bucket neither finishes an upgrade from level %i, nor undoes its finish",
-  (level) => {
-    const world = new BucketWorld({ expect: 1 })
-    const { replicas } = world
-    setLevel(replicas, level)
-    world.add()
-    replicas.awaitWhole()
-    setLevel(replicas, 5)
-    replicas.run(2 * T)
-    const { upgrade } = replicas.status(leaderOf(world))!
-    assert.isNumber(upgrade?.finishesAt)
-    startAnew(world)
-    assert.deepStrictEqual([readLevel(world), replicas.status(leaderOf(world))!.upgrade], [level, upgrade])
-    replicas.node(leaderOf(world)).fork(finishUpgrade)
-    startAnew(world)
-    assert.strictEqual(readLevel(world), 5)
-  }
-)
+it("a start from the bucket neither finishes an upgrade, nor undoes its finish", () => {
+  const world = new BucketWorld({ expect: 1 })
+  const { replicas } = world
+  world.add()
+  replicas.awaitWhole()
+  replicas.network.levels.set(nextLevel)
+  replicas.run(2 * T)
+  const { upgrade } = replicas.status(leaderOf(world))!
+  assert.isNumber(upgrade?.finishesAt)
+  startAnew(world)
+  assert.deepStrictEqual([readLevel(world), replicas.status(leaderOf(world))!.upgrade], [ownLevel, upgrade])
+  replicas.node(leaderOf(world)).fork(finishUpgrade)
+  startAnew(world)
+  assert.strictEqual(readLevel(world), nextLevel)
+})
 
-it("a start from the bucket replays writes of 1,000 keys (I251)", () => {
+it("a start from the bucket replays writes of 1,000 keys", () => {
   const world = new BucketWorld({ expect: 1 })
   const { replicas } = world
   const keys = Arr.makeBy(1000, (i) => `wide/${i}`)

@@ -108,8 +108,8 @@ export class DeadlineExceeded extends Schema.TaggedError<DeadlineExceeded>()("De
 }
 
 /**
- * The store is too busy for the call, which had no effect. `reason` names what is short, unless an older node has
- * refused the call. Try again after `retryAfterMs` milliseconds.
+ * The store is too busy for the call, which had no effect. `reason` names what is short.
+ * Try again after `retryAfterMs` milliseconds.
  */
 export class Overloaded extends Schema.TaggedError<Overloaded>()("Overloaded", {
   retryAfterMs: Schema.Int,
@@ -247,7 +247,7 @@ export class StorageFailed extends Schema.TaggedError<StorageFailed>()("StorageF
  */
 export const isStorageFailed = Schema.is(StorageFailed)
 
-/** The end of the message of a `StorageFailed` whose node must be replaced. Older versions know such errors by it. */
+/** The end of the message of a `StorageFailed` whose node must be replaced. */
 export const howToReplace =
   "Its data cannot be trusted: move the directory away, and let this node join again as a new one"
 
@@ -333,7 +333,7 @@ export class Shutdown extends Schema.TaggedError<Shutdown>()("Shutdown", {
 /** The data directory is in use: by a node, or by a command that works on its files. */
 export class AlreadyOpened extends Schema.TaggedError<AlreadyOpened>()("AlreadyOpened", {
   directory: Schema.String,
-  /** The process that holds it, in words. Absent if that has left no name, as versions up to 0.3.0 do. */
+  /** The process that holds it, in words. Absent if that has left no name. */
   holder: Schema.optionalKey(Schema.String)
 }, { httpApiStatus: httpStatus.AlreadyOpened }) {
   [respondable](): Effect.Effect<HttpServerResponse> {
@@ -346,7 +346,7 @@ export class AlreadyOpened extends Schema.TaggedError<AlreadyOpened>()("AlreadyO
   }
 }
 
-/** Any error of the calls and options of the first release. */
+/** Any error of the plain calls on keys and on the cluster. `ServiceError` has the others too. */
 export const DistKvError = Schema.Union([
   KeyNotFound,
   InvalidRequest,
@@ -366,7 +366,7 @@ export const DistKvError = Schema.Union([
 ])
 export type DistKvError = typeof DistKvError.Type
 
-/** Any error of the service, including those of calls and options that came later. */
+/** Any error of the service, including those of tokens, leases, locks and the past. */
 export type ServiceError = DistKvError | Unauthorized | Compacted | LeaseNotFound | LeaseExists | LockLost | LockTimeout
 
 /** The errors of reads, apart from `KeyNotFound`. */

@@ -95,9 +95,8 @@ export interface RedisStatus {
   readonly commands: number
   /** The names of the commands that distkv lacks, and that any client has sent while this node was the owner. */
   readonly unknownCommands: ReadonlyArray<string>
-  /** What needs attention, the most urgent first. All replicas have the owner's findings. Absent on version 0.5.0. */
+  /** What needs attention, the most urgent first. All replicas have the owner's findings. */
   readonly findings?: ReadonlyArray<RedisFinding>
-  /** Absent on version 0.5.0. */
   readonly counters?: RedisCounters
 }
 
@@ -163,7 +162,7 @@ export interface Readiness {
   readonly storage: boolean
   /** The node is not shutting down. */
   readonly open: boolean
-  /** This node is a member of a cluster that does not refuse it. */
+  /** This node is a member of a cluster that does not refuse it, and has finished its upgrade to 0.9.0. */
   readonly member: boolean
   /**
    * Only on a replica: it votes, or it has seen all expected voters alive since its start. So a rolling update that
@@ -213,7 +212,7 @@ export interface NodeMetrics {
   readonly sessions: number
   /** The calls at this node that got `Overloaded`. A remote client adds those that it has refused itself. */
   readonly overloaded: number
-  /** The same by the error's `reason`. Absent if a remote node runs 0.8.0 or older. */
+  /** The same by the error's `reason`. */
   readonly overloadedBy?: Readonly<Record<OverloadReason | "unknown", number>> | undefined
   /** Messages dropped and forwarded writes refused because a peer exceeded its share of the inbox. */
   readonly peerMessagesDropped: number
@@ -250,7 +249,6 @@ export interface NodeMetrics {
   readonly stateUsedBytes?: number | null | undefined
   /** The limit of `stateUsedBytes`; null or absent if there is none. */
   readonly quotaBytes?: number | null | undefined
-  /** Absent if a remote node runs the first release. */
   readonly store?: StoreMetrics | undefined
   readonly peers: ReadonlyArray<{
     readonly id: NodeId

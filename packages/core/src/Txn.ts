@@ -164,7 +164,7 @@ export interface Txn<If extends Guards = Guards, Then extends Ops = Ops, Else ex
   readonly else?: Else | undefined
   /**
    * Grants a lease in the same commit if all guards hold. `then` must attach a key to it. The txn fails with
-   * `InvalidRequest` if the lease exists, `ttl` is below the minimum, or a member is older than 0.3.0.
+   * `InvalidRequest` if the lease exists, or `ttl` is below the minimum.
    */
   readonly grant?: GrantOptions & { readonly id: number } | undefined
 }

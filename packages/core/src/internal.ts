@@ -24,7 +24,7 @@ export { trackHandle } from "./domain/calls/OpenHandles.ts"
 export { describeThrown, isByteArray, isError } from "./domain/calls/Realms.ts"
 export { Command } from "./domain/Command.ts"
 export { keyRule } from "./domain/Entry.ts"
-export { ownLevel, releaseOfLevel, toLevelField } from "./domain/Features.ts"
+export { firstReleaseOf, ownLevel } from "./domain/Features.ts"
 export { linkReach, placeAfter } from "./domain/HistoryEvent.ts"
 export {
   formatHostPort,

@@ -6,9 +6,7 @@
 import type { NodeId, Term } from "@distkv/core"
 import { type MemberFault, memberFaults } from "./faults/MemberFault.ts"
 import { majority } from "./invariants/GlobalView.ts"
-import { ClosedLinks } from "./world/ClosedLinks.ts"
 import type { Prng } from "./world/Prng.ts"
-import { SilentLinks } from "./world/SilentLinks.ts"
 import type { SimCluster } from "./world/SimCluster.ts"
 
 /** The properties of a calm phase. */
@@ -61,7 +59,7 @@ export class CalmPhase<App> {
     // A leader's limit of silence allows for its heartbeat, but not for followers whose clocks run twice as fast.
     const rates = [...cluster.nodes.values()].flatMap(({ host }) => host?.rate ?? [])
     if (rates.some((fast) => rates.some((slow) => fast > 2 * slow))) {
-      SilentLinks.of(cluster).isReported = false
+      cluster.network.silentLinks.isReported = false
       cluster.run(electionTimeoutMs / slowestRate)
     }
     cluster.until("one leader and equal nodes (I30)", () => cluster.isConverged(), equalWithinMs)
@@ -107,7 +105,7 @@ export class CalmPhase<App> {
       case "unseenByLeader":
         return cluster.partition([id], [leader])
       case "resetLink": {
-        const reset = (): void => ClosedLinks.of(cluster).reset(id, leader, this.options.heartbeatMs)
+        const reset = (): void => cluster.network.closedLinks.reset(id, leader, this.options.heartbeatMs)
         return this.alternate(reset, reset)
       }
       case "standsStill":

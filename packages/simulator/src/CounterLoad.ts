@@ -83,7 +83,6 @@ export class CounterLoad {
       const before = Number(moments[Number(revision) - 1]?.entries.get(key)?.value ?? 0)
       const from = beginsWindow(moment, value) ? 0 : before
       if (from < before) coverage.happened("window ended before its sweep")
-      coverage.happened(moment.made?.command._tag === "Put" ? "increment by modify" : "increment in the store")
       if (value <= from) world.violate("I110", `${key} went from ${from} to ${value} at ${revision}`)
       unclaimed.set(Number(revision), new Set(Array.from({ length: value - from }, (_, i) => value - i)))
       counted += value - from

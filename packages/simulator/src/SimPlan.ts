@@ -4,11 +4,10 @@
  * Each class of faults is disabled in about half of the runs (swarm testing), because some bugs appear only without
  * certain other faults. Classes can also be disabled by hand to shrink a failure.
  */
-import { ownFeatures, type SettingsInput } from "@distkv/core"
-import { baseline, feature } from "@distkv/core/internal/simulator"
+import { type Membership, ownFeatures, type SettingsInput } from "@distkv/core"
+import { feature } from "@distkv/core/internal/simulator"
 import type { Workload } from "./clients/SimClient.ts"
 import { drawIndexOverrides, withIndexes } from "./indexes/IndexPlan.ts"
-import { atLevel } from "./world/Levels.ts"
 import { calmNetwork, type NetworkFaults } from "./world/NetworkFaults.ts"
 import { makePrng, type Prng } from "./world/Prng.ts"
 
@@ -123,8 +122,8 @@ export interface SimPlan {
   readonly nodes: number
   readonly begin: "founded" | "joined"
   readonly classes: ReadonlySet<FaultClass>
-  /** The features of the nodes before they are upgraded. */
-  readonly features: number
+  /** See `SimClusterOptions`. */
+  readonly stored?: Pick<Membership, "features" | "level"> | undefined
   /** The election timeout, in milliseconds. */
   readonly electionTimeoutMs: number
   readonly heartbeatMs: number
@@ -141,10 +140,7 @@ export interface SimPlan {
   /** Mean duration of a disk write, in milliseconds. */
   readonly diskMs: number
   readonly fuzz: { readonly preemptEvery: number } | undefined
-  /**
-   * The machines' slowness and the amount of work per turn; see `SimClusterOptions`. Plans that were written for the
-   * first release have neither.
-   */
+  /** The machines' slowness and the amount of work per turn; see `SimClusterOptions`. */
   readonly slowness?: number | undefined
   readonly turnWork?: number | undefined
   readonly historyFloorMs?: number | undefined
@@ -214,7 +210,7 @@ const drawGeneralPlan = (seed: number, overrides: PlanOverrides): SimPlan => {
     nodes,
     begin,
     classes,
-    features: begin === "founded" && classes.has("upgrade") ? drawFeatures(random.fork("features")) : ownFeatures,
+    stored: begin === "founded" && classes.has("upgrade") ? drawStored(random.fork("stored")) : undefined,
     electionTimeoutMs,
     heartbeatMs,
     settings: {
@@ -240,18 +236,9 @@ const drawGeneralPlan = (seed: number, overrides: PlanOverrides): SimPlan => {
   }
 }
 
-/** The options of a `SimCluster` for the nodes' first version. Before an upgrade, its level is 1, 2 or 4. */
-export const firstVersionOf = ({ classes, features, seed }: SimPlan): { readonly features: number } => ({
-  features,
-  ...(classes.has("upgrade") && atLevel(features === ownFeatures ? [2, 4, 4, 1][seed % 4]! : 1))
-})
-
-/** The features of version 0.2.0. */
-const secondRelease = 2 * feature.entryTtls - 1
-
-/** The features of an old version: those of a release, or one more than the first release has. */
-const drawFeatures = (random: Prng): number =>
-  random.pick([ownFeatures & ~feature.level, baseline, baseline | feature.inquiries, secondRelease])
+/** Half of the runs begin with a log whose level must be raised first: one without the past, or one without indexes. */
+const drawStored = (random: Prng): SimPlan["stored"] =>
+  random.pick([undefined, undefined, { features: feature.past - 1 }, { features: ownFeatures, level: 4 }])
 
 /** Some runs are a single storm; in others a quiet phase follows. */
 const drawPace = (random: Prng, electionTimeoutMs: number): Pace => ({

@@ -25,7 +25,7 @@ import { historyChecks } from "./invariants/history/historyChecks.ts"
 import { leftovers } from "./invariants/progress/Quiescence.ts"
 import { textOf } from "./invariants/state/AppliedHistory.ts"
 import { SideLoads } from "./SideLoads.ts"
-import { clockRates, firstVersionOf, isQuiet, isSlow, type SimPlan, tokenOf } from "./SimPlan.ts"
+import { clockRates, isQuiet, isSlow, type SimPlan, tokenOf } from "./SimPlan.ts"
 import { SimulationFailed } from "./SimulationFailed.ts"
 import { calmNetwork } from "./world/NetworkFaults.ts"
 import { makePrng } from "./world/Prng.ts"
@@ -100,7 +100,7 @@ class Simulation {
       nodes: plan.nodes,
       begin: plan.begin,
       settings: plan.settings,
-      ...firstVersionOf(plan),
+      stored: plan.stored,
       fuzz: plan.fuzz,
       slowness: plan.slowness,
       turnWork: plan.turnWork,

@@ -96,14 +96,13 @@ const optionNames: ReadonlyArray<string> = [
 /** Runs the property with all seeds. Throws at the first failure. */
 export const simulate = <Id, Service>(options: SimulateOptions<Id, Service>): void => {
   const { faultMs, faults = commonFaults, nodes = 3, only, seeds = 20 } = options
-  // Earlier releases accepted any name, so an unknown one is no error.
   for (const name of Object.keys(options).filter((given) => !optionNames.includes(given))) {
     process.emitWarning(`simulate ignores ${JSON.stringify(name)}; its options are: ${optionNames.join(", ")}`)
   }
   for (const fault of faults) checkChoice("the fault", fault, faultClasses)
   checkCount("nodes", nodes, 1)
   demand(only !== undefined || seeds >= 1, "seeds must be 1 or more")
-  // An upgrade begins with older versions of distkv, which would refuse some calls of a correct service.
+  // An upgrade tests distkv itself, and not a service.
   const off = faultClasses.filter((name) => name === "upgrade" || !faults.includes(name))
   const all = only === undefined ? Array.from({ length: seeds }, (_, i) => i + 1) : [only]
   let hasSucceeded = false

@@ -1,5 +1,5 @@
 /** Shows to the model answers and refusals that are right and wrong. */
-import { Compacted, InvalidRequest, type Key, ownFeatures, type Revision } from "@distkv/core"
+import { Compacted, InvalidRequest, type Key, type Revision } from "@distkv/core"
 import type { Command } from "@distkv/core/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { comparePast, compareRefusal } from "../src/clients/PastAnswers.ts"
@@ -17,7 +17,7 @@ const put = (key: string, value: string): Command => ({
 })
 
 const commands: ReadonlyArray<Command> = [
-  { _tag: "Configure", membership: membershipOf(["n1"], ownFeatures) },
+  { _tag: "Configure", membership: membershipOf(["n1"]) },
   put("k1", "a"),
   put("k2", "b"),
   put("k1", "c"),

@@ -2,7 +2,6 @@
 import type { NodeId, OpenTransport } from "@distkv/core"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Scope } from "effect"
-import { ClosedLinks } from "../src/world/ClosedLinks.ts"
 import { addressOf, identityOf, membershipOf } from "../src/world/Founding.ts"
 import type { SimHost } from "../src/world/SimHost.ts"
 import { SimNetwork } from "../src/world/SimNetwork.ts"
@@ -78,10 +77,10 @@ describe("a peer's shortage of CPU time", () => {
   it("is forgotten when the link closes, and announced on the next only if it lasts", () => {
     const { askAfter, network, sender } = makePair()
     askAfter(1.1)
-    ClosedLinks.of({ network }).reset("n1", "n2", T / 2)
+    network.closedLinks.reset("n1", "n2", T / 2)
     assert.deepStrictEqual([0.05, 1].map(askAfter), [false, true])
     sender.graceMs = 0
-    ClosedLinks.of({ network }).reset("n1", "n2", T / 2)
+    network.closedLinks.reset("n1", "n2", T / 2)
     assert.deepStrictEqual([0.05, 1].map(askAfter), [false, false])
   })
 })

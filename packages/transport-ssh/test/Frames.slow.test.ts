@@ -89,11 +89,10 @@ describe("a hello", () => {
 
   it("carries a level behind the addresses, with or without them", () => {
     for (const introduction of [null, { address: "a:1" as Address, http: "http://a" }]) {
-      const older = helloOf("n1", { introduction })
-      const [hello, bytes] = [{ ...older, level: 2 }, encodeHello({ ...older, level: 2 })]
+      const hello = helloOf("n1", { introduction })
+      const bytes = encodeHello(hello)
       assert.deepStrictEqual(decodeHello(Buffer.concat([bytes, Buffer.from("later")])), hello)
-      assert.deepStrictEqual(decodeHello(bytes.subarray(0, -2)), older)
-      assert.deepStrictEqual(decodeHello(encodeHello(older)), older)
+      assert.deepStrictEqual(decodeHello(bytes.subarray(0, -2)), { ...hello, level: 0 })
     }
   })
 

@@ -24,7 +24,7 @@ describe("the key exchange", () => {
       assert.strictEqual(yield* negotiate(algorithms), expected)
     }))
 
-  it.live("is X25519 with the releases before 0.3.0, which offer nothing else", () =>
+  it.live("is X25519 with a peer that offers nothing else", () =>
     Effect.gen(function*() {
       const released: Algorithms = { ...algorithms, kex: ["curve25519-sha256", "curve25519-sha256@libssh.org"] }
       assert.strictEqual(yield* negotiate(released), "curve25519-sha256")

@@ -230,6 +230,16 @@ describe("peers that violate the protocol", () => {
     20_000
   )
 
+  it.live("a peer of a version before 0.9.0 is refused with the way to upgrade, and breaks no protocol", () =>
+    Effect.gen(function*() {
+      const { key, node, port } = yield* makeHost("n2")
+      const older = yield* peer(port, key, helloOf("n2", { clusterId: clusterA, level: 4 }))
+      yield* settled(() => older.closed())
+      assert.isTrue(older.closed())
+      assert.isTrue(node.logged.some((line) => /refused n2.*before 0\.9\.0.*Upgrade all members/.test(line)))
+      assert.strictEqual(node.ssh.stats().malformedFrames, 0)
+    }))
+
   it.live("a peer without a common wire version is refused with the reason", () =>
     Effect.gen(function*() {
       const { key, node, port } = yield* makeHost("n2")

@@ -34,10 +34,6 @@ it("pings as often as before while it announces a slower pace", () => {
   expect([1, 2].map(() => pings.isDue(0, 1, 1, learnerPace))).toEqual([false, true])
 })
 
-it("pings with every tick until the peer has shown that it knows paces", () => {
-  for (const pings of [new Pings(), afterPing()]) expect(listPings(pings, learnerPace)).toHaveLength(13)
-})
-
 it.each([[[], 5], [[0], 5], [[1], 5], [[3], 15], [[255, 1], 15]])(
   "after the ping %j, allows %d ticks",
   (body, ticks) => {

@@ -93,6 +93,7 @@ describe("a silent link", () => {
         send()
         tick(1, 50)
       }
+      tick(3, 50)
       assert.lengthOf(flush.mock.calls, 0)
       tick(1, 50)
       assert.lengthOf(flush.mock.calls, 1)

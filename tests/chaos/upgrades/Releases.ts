@@ -1,5 +1,5 @@
 /** The releases from which the runs upgrade. */
-import { releaseOfLevel } from "@distkv/core/internal"
+import { firstReleaseOf, ownLevel } from "@distkv/core/internal"
 import { releases } from "@distkv/harness"
 
 /** The oldest release whose nodes may run beside those of this version. */
@@ -17,7 +17,7 @@ export const lastRelease: string = all.at(-1)!
  * of this version: there is nothing to finish then, and the way back never closes.
  */
 export const findWayBack = (release: string): string | undefined =>
-  releaseOfLevel.includes(release) ? release : undefined
+  release === firstReleaseOf(ownLevel) ? undefined : release
 
 /** The releases that a cluster runs before this version, the first of which founds it. */
 export const histories = {

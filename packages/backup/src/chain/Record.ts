@@ -38,7 +38,7 @@ const Base = Schema.Struct({
   from: Count,
   /** The record that has announced it. */
   record: Count,
-  /** The time of its state. Version 0.4.0 leaves it out. */
+  /** The time of its state. A stored record may lack it. */
   at: Schema.optionalKey(Count),
   /** Its revision, if the history before that was left out (`PastReaders.ts`). */
   historyFrom: Schema.optionalKey(Count)

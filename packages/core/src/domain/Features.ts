@@ -1,18 +1,18 @@
 /**
- * The features of a program, as bits that nodes announce when they connect.
+ * What a program can read, as nodes announce it when they connect and as a membership records it.
  *
- * Two rules let a cluster be upgraded node by node:
+ * A release that adds a format gets the next level. Two rules let a cluster be upgraded node by node:
  *
  * - Anything new in the log, such as a kind of command or a field in a record, is used only once the membership in
- *   force has its bit. The leader adds a bit to the membership with a config entry of its own when every member has
- *   announced it (`raft/membership/Upgrade.ts`). Bits are never removed. So every node that reads such an entry knows
- *   it.
- * - A new kind of message to a peer is sent under the same condition, or if that peer has announced its bit. An older
+ *   force has its level. The leader raises the level with a config entry when every member has announced it
+ *   (`raft/membership/Upgrade.ts`). It never falls. So every node that reads such an entry knows it.
+ * - A new kind of message to a peer is sent under the same condition, or if that peer has announced its level. An older
  *   program closes the connection when it receives an unknown message.
  *
- * Since 0.5.0, a release gets a level instead of bits, and the same rules hold for it.
+ * A node that lacks the level of the membership refuses to take part, and reports that its program is too old.
  *
- * A node that lacks a bit or the level of the membership refuses to take part, and reports that its program is too old.
+ * The bits are older than the levels. Every supported peer has them all, so only `LogRules.ts` asks for one. They are
+ * still announced and stored, because nodes of 0.9.0 check them.
  */
 
 /** The bit of each feature. Numbers are never reused. */
@@ -39,7 +39,7 @@ export const feature = {
   txn: 512,
   /** Leases and times to live: their commands, tables and outcomes, and the store's clock in appends. */
   leases: 1024,
-  /** Followers can ask to be told of each commit at once (`watches` in `LinkReport`). */
+  /** Followers can ask to be told of commits at once, for their watches. */
   watches: 2048,
   /** Access tokens and the owners of sessions: their commands and tables. */
   tokens: 4096,
@@ -71,40 +71,31 @@ export const feature = {
   nestedTxns: 33_554_432,
   /** Replicas found a cluster at a revision from the clock (`origin` in a membership). */
   origin: 67_108_864,
-  /** All that is newer than 0.4.0. Few bits are left, so later releases raise `level` in the membership instead. */
+  /** The membership has a level. Without this bit, that is 0. */
   level: 134_217_728
 } as const
-
-/**
- * The features of the first release. Every program has them, so the code does not ask. They are still announced, and
- * part of every membership, because the first release does ask.
- */
-export const baseline: number = feature.sessions | feature.snapshots | feature.digests | feature.administration
-
-export type Feature = keyof typeof feature
 
 /** The features of this program. */
 export const ownFeatures: number = Object.values(feature).reduce((all, bit) => all | bit, 0)
 
-/**
- * The last release of each earlier level, to which a cluster of that level can return. Add one to begin a new level.
- *
- * - Level 1 comes with the bit, and is not written: txns that claim jobs, `FinishUpgrade`, `uploaded` in `LeaseTimes`,
- *   and `wallMs`, `watched` and `starved` in `LinkReport`.
- * - Level 2 is `RaiseLevel`, and all else that 0.5.0 cannot read.
- * - Level 3 is the guard for an unchanged range, `voter` and `disk` in `LinkReport`, and all else that 0.6.0 cannot
- *   read.
- * - Level 4 is txns with more than 128 guards or operations, and all else that 0.7.0 cannot read.
- * - Level 5 is the first index of each recent term, in the state and in `SnapshotPiece`, the command
- *   `MarkLeases`, the limit of silence in appends, indexes, and all else that 0.8.0 cannot read.
- */
-export const releaseOfLevel: ReadonlyArray<string> = ["0.4.0", "0.5.0", "0.6.0", "0.7.0", "0.8.0"]
+/** The lowest supported level. Peers below it are refused, and a cluster below it is raised to it before it serves. */
+export const floorLevel = 5
+
+/** The first release of each level from `floorLevel` on. Add one to begin a new level. */
+const firstReleases: ReadonlyArray<string> = ["0.9.0"]
 
 /** The level of this program. */
-export const ownLevel: number = releaseOfLevel.length
+export const ownLevel: number = floorLevel + firstReleases.length - 1
 
-/** The field `level` of a membership or a message. Up to level 1 it is absent, because 0.4.0 refuses it. */
-export const toLevelField = (level: number): { readonly level?: number } => level > 1 ? { level } : {}
+/** The oldest supported release that can run a cluster of this level. */
+export const firstReleaseOf = (level: number): string => firstReleases[Math.max(0, level - floorLevel)]!
+
+/** The release that began `floorLevel`. */
+export const floorRelease: string = firstReleaseOf(floorLevel)
+
+/** Why a peer below `floorLevel` is refused, and the two ways to upgrade it. */
+export const belowFloorRefusal: string = `it runs a version before ${floorRelease}, which cannot share a cluster ` +
+  `with this one. Upgrade all members to ${floorRelease} first, or stop all and start them with this version`
 
 /** The names of the bits of `needed` that `known` lacks. A bit that this program does not know has a number instead. */
 export const missingFeatures = (needed: number, known: number): ReadonlyArray<string> => {

@@ -15,7 +15,7 @@ const hostPort = /^(?:\[([^\]\s]+)\]|([^\s:[\]/@]+)):(\d{1,5})$/
 
 /**
  * Splits an address without checking its host; undefined for anything else. It is for the addresses of present members:
- * older programs accepted some that are refused today.
+ * a stored membership may have one that a new member may not.
  */
 export const splitHostPort = (address: string): HostPort | undefined => {
   const match = hostPort.exec(address)

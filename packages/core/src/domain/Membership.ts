@@ -1,6 +1,6 @@
 /** The members of a cluster. A config entry of the log holds a whole `Membership`. */
 import { Schema } from "effect"
-import { type Feature, feature } from "./Features.ts"
+import { feature, floorLevel } from "./Features.ts"
 import { Address, type ClusterId, Incarnation, NodeId, PublicKey } from "./Ids.ts"
 import { type LogIndex, Revision } from "./Position.ts"
 
@@ -63,7 +63,7 @@ export const Membership = Schema.Struct({
   features: Schema.optionalKey(Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: 2 ** 30 - 1 }))),
   upkeep: Schema.optionalKey(Upkeep),
   origin: Schema.optionalKey(Revision),
-  /** The lowest level of the members' programs, if it is above 1 (`Features.ts`). */
+  /** The lowest level of the members' programs (`Features.ts`). A stored membership of level 1 or 0 lacks it. */
   level: Schema.optionalKey(Schema.Int)
 })
 export type Membership = typeof Membership.Type
@@ -77,12 +77,12 @@ export const findMember = (membership: Membership, id: NodeId): Member | undefin
   return undefined
 }
 
-/** True if all members have the feature, so that it may be used in the log. */
-export const hasFeature = (membership: Membership, name: Feature): boolean =>
-  ((membership.features ?? 0) & feature[name]) !== 0
+/** The level whose formats may be used in the log (`Features.ts`). It is 0 for the empty membership. */
+export const levelOf = ({ features = 0, level = 1 }: Membership): number => (features & feature.level) === 0 ? 0 : level
 
-/** The level whose formats may be used in the log (`Features.ts`). */
-export const levelOf = (membership: Membership): number => hasFeature(membership, "level") ? membership.level ?? 1 : 0
+/** True for a cluster whose log is from an unsupported release, and has not been raised yet. */
+export const isBelowFloor = (membership: Membership): boolean =>
+  membership.members.length > 0 && levelOf(membership) < floorLevel
 
 /** True if the member counts in quorums. */
 export const votes = (member: Member): boolean => member.standing === "voter"
@@ -96,12 +96,12 @@ export const voterIds = (membership: Membership): ReadonlyArray<NodeId> => {
 
 /**
  * False for two learners among replicas, which have nothing to tell each other. So links grow with the number of
- * replicas, not with its square. Leaders from before `origin` would report such a pair as lacking keys.
+ * replicas, not with its square.
  *
  * `one` is the node that asks. If it is not listed, it is still joining; if `other` is not, that may be the leader.
  */
 export const needsLink = (membership: Membership, one: NodeId, other: NodeId): boolean =>
-  membership.upkeep === undefined || !hasFeature(membership, "origin") ||
+  membership.upkeep === undefined ||
   findMember(membership, one)?.standing === "voter" || (findMember(membership, other)?.standing ?? "voter") === "voter"
 
 /**

@@ -3,6 +3,7 @@
  *
  * The transport has already checked that the peer's key is trusted.
  */
+import { belowFloorRefusal, floorLevel } from "./Features.ts"
 import type { Address, ClusterId, Incarnation, NodeId, PublicKey } from "./Identity.ts"
 import { findMember, type Membership } from "./Membership.ts"
 import type { Envelope, PeerMessage } from "./PeerMessage.ts"
@@ -64,6 +65,7 @@ const refused = (reason: string): PeerStanding => ({ _tag: "refused", reason })
  */
 export const judgePeer = (own: PeerIdentity, membership: Membership, peer: PeerIdentity): PeerStanding => {
   if (peer.publicKey === own.publicKey) return refused("it uses this node's own key")
+  if (peer.level !== undefined && peer.level < floorLevel) return refused(belowFloorRefusal)
   if (own.clusterId !== null && peer.clusterId !== null && own.clusterId !== peer.clusterId) {
     return refused(`it belongs to cluster ${peer.clusterId}, but this node belongs to ${own.clusterId}`)
   }

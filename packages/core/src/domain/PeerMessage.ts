@@ -5,6 +5,7 @@
  */
 import { Schema } from "effect"
 import { DistKvError } from "../DistKvError.ts"
+import { TraceContext } from "./calls/TraceContext.ts"
 import { Outcome } from "./Command.ts"
 import { Address, ClusterId, HttpAddress, Incarnation, NodeId, PublicKey, Refusal } from "./Identity.ts"
 import { LeaseId, maxLeasesAtOnce } from "./Lease.ts"
@@ -14,7 +15,6 @@ import { ClusterReport } from "./MemberReport.ts"
 import { Member } from "./Membership.ts"
 import { LogId, LogIndex, maxTermStarts, Term } from "./Position.ts"
 import { SnapshotId } from "./Snapshot.ts"
-import { TraceContext } from "./TraceContext.ts"
 
 const count = Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER }))
 
@@ -78,9 +78,9 @@ export const AdminCommand = Schema.TaggedUnion({
     renews: Schema.Boolean,
     uploaded: Schema.optionalKey(Schema.Literal(true))
   },
-  /** Switches all features of level 1 on, without waiting for the end of the time for a rollback. */
+  /** `RaiseLevel` for level 1. A node of 0.9.0 sends it before a pause or a priority, in a cluster of level 0. */
   FinishUpgrade: {},
-  /** Does the same for all levels up to this one. Only a leader of level 2 or more knows it. */
+  /** Raises the cluster to this level, without waiting for the end of the time for a rollback. */
   RaiseLevel: { level: count }
 })
 export type AdminCommand = typeof AdminCommand.Type
@@ -137,7 +137,7 @@ const fields = {
    * program, and `full` means that it can take no more load: its disk reserve is reached, it is behind in applying, or
    * its disk is slow. `withholdsMs`: for so many milliseconds of its own
    * clock it grants no vote after contact with a leader, and after its own start, as leases need; absent if it does not
-   * promise this. `watches`: its watches wait for entries, so it wants to be told of each commit at once.
+   * promise this.
    * `leaving`: it is closing, and wants to lose its vote first. `ephemeral`: once closed, it does not come back.
    */
   LinkReport: {
@@ -150,12 +150,11 @@ const fields = {
     wallMs: Schema.optionalKey(count),
     /** The sender's wall clock, while an upgrade is unfinished (`MemberClocks.ts`). */
     upgradeWallMs: Schema.optionalKey(count),
-    /** The level of the sender's program, if it is above 1 (`Features.ts`). */
+    /** The level of the sender's program (`Features.ts`). */
     level: Schema.optionalKey(count),
     /** The sender is short of CPU time (`CpuShortage.ts`), or was so lately. */
     starved: Schema.optionalKey(Schema.Literal(true)),
-    watches: Schema.optionalKey(Schema.Literal(true)),
-    /** The ranges that the sender watches. With them, the leader may defer all else. They replace `watches`. */
+    /** The ranges that the sender watches. With them, the leader may defer all else. */
     watched: Schema.optionalKey(Schema.Array(Schema.Struct({ from: Schema.String, to: Schema.NullOr(Schema.String) }))),
     leaving: Schema.optionalKey(Schema.Literal(true)),
     space: Schema.optionalKey(SpaceReport),

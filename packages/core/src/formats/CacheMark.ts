@@ -1,7 +1,7 @@
 /**
  * Marks values as cached, so that a leader that runs out of space can refuse them before all others.
  *
- * The mark is white space at the start of the value, because older versions then still read the JSON after it.
+ * The mark is white space at the start of the value, so the value is still JSON.
  * `distkv/adapters` imports nothing, and has a copy of the writer.
  */
 const cacheMark = "\t\r \r\t"

@@ -58,7 +58,7 @@ export const sortable = (millis: number): string =>
 export const priorities: ReadonlyArray<number> = [1, 2, 3, 4, 5]
 export const defaultPriority = 3
 
-/** Times from here on mean "never". Workers of 0.4.0 take a priority for such a time, and leave its job alone. */
+/** Times from here on mean "never". Priorities are stored as such times. */
 const endOfTime = 1e15
 
 /** The position of a job among the `ready` entries. */

@@ -1,10 +1,10 @@
 /** Takes a peer's message apart; the layout is described in `PeerCodec.ts`. */
 import { getU16, getU32, getU64, viewOf } from "../domain/Bytes.ts"
+import { isTraceContext, traceContextLength } from "../domain/calls/TraceContext.ts"
 import type { LogEntry } from "../domain/LogEntry.ts"
 import type { PeerMessage } from "../domain/PeerMessage.ts"
 import { type LogId, type LogIndex, maxTermStarts, type Term } from "../domain/Position.ts"
 import type { SnapshotId } from "../domain/Snapshot.ts"
-import { isTraceContext, traceContextLength } from "../domain/TraceContext.ts"
 import { ByteReader } from "./ByteReader.ts"
 import {
   adminCommandText,

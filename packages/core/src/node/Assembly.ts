@@ -4,7 +4,7 @@ import { Follower } from "../raft/roles/Follower.ts"
 import { Leader } from "../raft/roles/Leader.ts"
 import { type NodeParts, NodeState } from "../raft/roles/NodeState.ts"
 import type { Roles } from "../raft/roles/play.ts"
-import { WatchedEntries } from "../raft/watches/WatchedEntries.ts"
+import { WatchedRanges } from "../raft/watches/WatchedRanges.ts"
 import { Watches } from "../raft/watches/Watches.ts"
 import { WriteTraces } from "../raft/writes/WriteTraces.ts"
 import type { Spans } from "../Spans.ts"
@@ -29,7 +29,7 @@ export const assemble = (parts: NodeParts, spans: Spans | null): Assembly => {
   })
   const watches: Watches = new Watches(state)
   const roles: Roles = {
-    follow: () => new Follower(state, storeClock, new WatchedEntries(state, watches)),
+    follow: () => new Follower(state, storeClock, new WatchedRanges(watches)),
     lead: (readForPeer) => new Leader(state, storeClock, traces, readForPeer)
   }
   return { state, roles, watches, storeClock }

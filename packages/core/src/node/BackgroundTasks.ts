@@ -9,6 +9,7 @@ import type { LogIndex } from "../domain/Position.ts"
 import { LogStore } from "../ports/LogStore.ts"
 import type { StateStore } from "../ports/StateStore.ts"
 import type { OpenTransport } from "../ports/Transport.ts"
+import { logLevelFloor } from "../raft/membership/LevelFloor.ts"
 import type { NodeMessage, Persisted } from "../raft/roles/NodeMessage.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
 import { sweepTimer } from "../raft/roles/Timers.ts"
@@ -41,7 +42,7 @@ export interface BackgroundTasks {
     state: NodeState,
     identity: Identity,
     transport: OpenTransport
-  ) => ReadonlyArray<Effect.Effect<never, StorageFailed>>
+  ) => ReadonlyArray<Effect.Effect<void, StorageFailed>>
 }
 
 /** Changes of a node's identity. */
@@ -111,7 +112,8 @@ export const make = Effect.fnUntraced(function*(
       keepIdentity(identity, transport),
       sweepTimer(state),
       space.run(state),
-      watchDisk(state)
+      watchDisk(state),
+      logLevelFloor(state)
     ]
   }
 })

@@ -5,7 +5,7 @@
 import { Clock, Duration, Effect, type Fiber, FiberSet, Random, type Scope } from "effect"
 import { type StartError, untrustedData } from "../DistKvError.ts"
 import type { Settings } from "../DistKvSettings.ts"
-import { ownFeatures, toLevelField } from "../domain/Features.ts"
+import { ownFeatures } from "../domain/Features.ts"
 import type { Address, Identity, NodeId } from "../domain/Identity.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
 import type { LogIndex, Term } from "../domain/Position.ts"
@@ -220,7 +220,7 @@ const settle = Effect.fnUntraced(function*(
   if (identity.founding) {
     const { incarnation, nodeId } = identity
     const founder = { id: nodeId, incarnation, publicKey, address, http: settings.http }
-    const membership = { ...founding(founder), features: ownFeatures, ...toLevelField((yield* ProgramLevel)()) }
+    const membership = { ...founding(founder), features: ownFeatures, level: (yield* ProgramLevel)() }
     const term = 1 as Term
     const entry = stamp(encodeCommand({ _tag: "Configure", membership }), term, 1 as LogIndex)
     yield* store.write({ hardState: { term, votedFor: null }, entries: [entry] })

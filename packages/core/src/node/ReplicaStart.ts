@@ -28,7 +28,7 @@ export const introduce = (
   return Effect.succeed(address)
 }
 
-/** Gives an empty replica its first pledge, and checks that the store keeps it. One written for 0.2.0 may not. */
+/** Gives an empty replica its first pledge, and checks that the store keeps it. A user's own may drop the field. */
 export const beginPledge = Effect.fnUntraced(function*(
   identity: Identity
 ): Effect.fn.Return<Identity, StartError, LogStore> {

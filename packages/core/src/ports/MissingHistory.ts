@@ -1,4 +1,4 @@
-/** The members of a `StateStore` that are optional only because the first release did not have them. */
+/** The optional members of a `StateStore`, and what a node cannot do without them. */
 import type { StateStore } from "./StateStore.ts"
 
 /** What does not work on a node whose store lacks the member. */

@@ -62,7 +62,7 @@ export interface Checkpoint {
   readonly sessions: ReadonlyArray<SessionRow>
 }
 
-/** An entry without its value. Stores of the first release do not tell the value's length. */
+/** An entry without its value. A store need not tell the value's length. */
 export type StoredMetadata = EntryMetadata & {
   readonly ttl?: number | undefined
   readonly valueBytes?: number | undefined
@@ -189,7 +189,7 @@ export interface KeyCount {
 }
 
 /**
- * The part of a store that the first release did not have: reads of the past. All of them are as of the last
+ * The optional part of a store: reads of the past. All of them are as of the last
  * checkpoint, and throw `StorageFailed`. A node whose store lacks this part answers them with `Compacted`.
  */
 export interface PastStore {
@@ -267,13 +267,13 @@ export class StateStore extends Context.Service<StateStore, {
   readonly scanUnsafe: (scan: Scan) => Iterable<Entry>
   /**
    * The first event of the given revision, or of the next one that has events. With a key: the event of that key at
-   * exactly this revision. Stores that were written for the first release ignore the key. Throws `StorageFailed`.
+   * exactly this revision. A minimal store ignores the key. Throws `StorageFailed`.
    */
   readonly eventAtUnsafe: (revision: Revision, key?: Key) => HistoryEvent | undefined
   /**
    * The events from a place on whose key is `wanted`, in order. It looks at one event at least and at `most` at most,
-   * and reads the values of the wanted ones only. Watches need it to see all events of a revision; stores that were
-   * written for the first release do not have it. Throws `StorageFailed`.
+   * and reads the values of the wanted ones only. Watches need it to see all events of a revision; a minimal store
+   * does not have it. Throws `StorageFailed`.
    */
   readonly eventsUnsafe?:
     | ((place: HistoryPlace, most: number, wanted: (key: Key) => boolean) => EventPage)

@@ -1,8 +1,8 @@
 /**
  * The description of a lock's holder or waiter: `{"host":"web-1","pid":4711,"requestedAt":"2026-01-02T03:04:05.678Z"}`.
  *
- * It is the value of an exclusive lock's entry. The value of a semaphore's entry must stay `{"permits":3}`, because
- * 0.2.0 takes any other for an exclusive lock. So its description is a second entry, with `.who` after the key.
+ * It is the value of an exclusive lock's entry. The value of a semaphore's entry is `{"permits":3}`,
+ * so its description is a second entry, with `.who` after the key.
  */
 import { Clock, Context, DateTime, Effect, Predicate, Result } from "effect"
 import { identifyProcess } from "./ThisProcess.ts"
@@ -44,7 +44,7 @@ export const describeHolder: Effect.Effect<string> = Effect.zipWith(
 
 const decoder = new TextDecoder()
 
-/** Null for any other value, such as the empty one of 0.2.0. */
+/** Null for any other value, such as an empty one. */
 export const readHolder = (value: Uint8Array): HolderInfo | null => {
   const json = Result.getOrNull(Result.try((): unknown => JSON.parse(decoder.decode(value))))
   if (!Predicate.isObject(json)) return null

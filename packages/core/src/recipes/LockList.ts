@@ -5,7 +5,7 @@ import { holderCount, inTurn, type Queued, toContender } from "./Contenders.ts"
 import { type HolderInfo, holderSuffix, readHolder } from "./Holder.ts"
 
 export interface DescribedContender extends Contender {
-  /** Null if the entry has no description, like those of 0.2.0. */
+  /** Null if the entry has no description. */
   readonly holder: HolderInfo | null
 }
 
@@ -30,7 +30,7 @@ export const findLocks = (entries: ReadonlyArray<Entry>): ReadonlyArray<ListedLo
   }
   const describe = ({ key, lease, token, value }: Queued): DescribedContender => {
     const beside = descriptions.get(key + holderSuffix)
-    // A node of 0.2.0 leaves the description behind when a lease leaves the queue.
+    // A stored description may be left from an earlier entry with this key.
     return { key, lease, token, holder: readHolder(beside?.modRevision === token ? beside.value : value) }
   }
   return [...queues].sort(([a], [b]) => compareKeys(a, b)).map(([name, queue]) => {

@@ -257,7 +257,7 @@ export class ModifyQueue {
   }
 
   /**
-   * Leaves a gap for nearby processes, so that they need no ticket, and for those of older versions, which take none.
+   * Leaves a gap for nearby processes, so that they need no ticket, and for writers that take none.
    * The wait is random, and longer after several failures.
    */
   private pause(until: number): Effect.Effect<void> {

@@ -81,7 +81,7 @@ export class Tickets {
     const own = Effect.tapError(this.read(prefix, { consistency: "stale", timeout }), ({ _tag }) =>
       Effect.sync(() => {
         if (_tag !== "InvalidRequest") return
-        // An older node refuses this to a caller with prefixes. It may be upgraded later.
+        // The caller may not read these tickets, so asking again soon is of no use.
         this.reach = "none"
         this.nextCheckAt = now + maxCallMs
       }))

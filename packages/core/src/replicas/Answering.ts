@@ -11,7 +11,6 @@ import type { RaftNode } from "../node/RaftNode.ts"
 import { encodeCommand } from "../store/Commands.ts"
 import type { Question, Reply, Request } from "./Meeting.ts"
 import { readClusterId, readPresence } from "./Presence.ts"
-import { isIncomplete } from "./Proposal.ts"
 
 /** Starts the cluster's log on this replica, if it is one of the first members. All write the same entry. */
 export const enterFounded = (node: RaftNode, membership: Membership): void => {
@@ -64,9 +63,7 @@ export class Answering {
   answer(publicKey: PublicKey, { from, question }: Request, send: (reply: Reply) => void): void {
     const { node } = this
     const reply = () => send(this.describe(publicKey, from))
-    if (readClusterId(node.state) !== null || ("membership" in question && isIncomplete(question.membership))) {
-      return reply()
-    }
+    if (readClusterId(node.state) !== null) return reply()
     if (question._tag === "Founded" && !isSuperseded(question.membership, this.latest)) {
       enterFounded(node, question.membership)
     }

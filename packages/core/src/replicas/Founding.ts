@@ -21,7 +21,7 @@ import type { Answering } from "./Answering.ts"
 import type { Question } from "./Meeting.ts"
 import { isIgnoredByFounders, readPresence } from "./Presence.ts"
 import { describeTooFew, findObstacle, listAccepted, propose } from "./Proposal.ts"
-import type { Answer, Survey } from "./Survey.ts"
+import { type Answer, type Survey, unreadableReply } from "./Survey.ts"
 
 /**
  * Replicas wait for the one with the lowest incarnation, so that ballots rarely collide. They wait for this many
@@ -34,9 +34,6 @@ const yieldsFor = 3
  * silent addresses. After that the bucket's conditional write alone keeps them from founding twice (I148).
  */
 const waitsFor = { more: 2, missing: 5 }
-
-const withoutOrigin = "some replicas run version 0.3.0, so this cluster begins at revision 1: if it replaces another " +
-  "one, reset resources that keep fencing tokens"
 
 const isBallot = (given: Ballot | undefined, ballot: Ballot): boolean =>
   given !== undefined && compareBallots(given, ballot) === 0
@@ -101,7 +98,8 @@ export class Founding {
     function*(this: Founding, expect: number): Effect.fn.Return<string> {
       const { node, survey } = this
       const { clock, electionTimeout, incarnation } = node.parts
-      const missing = this.skipsMissing ? [] : survey.missing(true).map((one) => `${one.address} (${one.reason})`)
+      const missing = survey.missing(true).filter(({ reason }) => !this.skipsMissing || reason === unreadableReply)
+        .map((one) => `${one.address} (${one.reason})`)
       const answers = [yield* this.askSelf({ _tag: "Greet" }), ...survey.answers.filter(this.takesPart)]
       const tooFew = this.bucket === null ? describeTooFew(answers, expect) : null
       const obstacle = missing.length > 0
@@ -184,7 +182,6 @@ export class Founding {
     if (this.bucket !== null) yield* this.bucket.claim(foundedClusterId(membership), membership.origin)
     if (this.founded === null) {
       yield* Effect.logInfo(`founding a cluster with the voters ${membership.members.map(({ id }) => id).join(", ")}`)
-      if (membership.origin === undefined) yield* Effect.logWarning(withoutOrigin)
     }
     this.founded = membership
     yield* this.askAll(addresses, { _tag: "Founded", membership })

@@ -7,11 +7,10 @@
  * Invariant: a member that closes counts neither as a successor nor as a voter that stays.
  */
 import { Duration, Effect } from "effect"
-import { feature } from "../domain/Features.ts"
 import type { NodeId } from "../domain/Identity.ts"
 import { voterIds } from "../domain/Membership.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
-import { mayVote, shrinksUnderOldLeader } from "../raft/membership/Announcing.ts"
+import { mayVote } from "../raft/membership/Announcing.ts"
 import { stallMs } from "../raft/membership/RecentPeers.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
@@ -47,16 +46,9 @@ const listStaying = (node: NodeState, { reply }: ReplicaState): ReadonlySet<Node
   return new Set([...listConnected(node)].filter((id) => id !== node.id && !closing.includes(id)))
 }
 
-/** True for a leader of 0.3.0 or older. It sends no replies, and takes no vote without a successor. */
-const hasOldLeader = ({ id, leader, parts }: NodeState): boolean =>
-  leader !== null && leader !== id && ((parts.transport.features(leader) ?? 0) & feature.placement) === 0
-
 /** True once the leader knows of the close. Until then, it may promote this node. */
-const isTold = (node: NodeState, { reply, told }: ReplicaState): boolean => {
-  const { parts, term } = node
-  if (hasOldLeader(node)) return told?.term === term && parts.clock() - told.at >= 2 * parts.heartbeat
-  return reply !== null && (reply.released || (reply.term === term && mayVote(node, node.id)))
-}
+const isTold = (node: NodeState, { reply }: ReplicaState): boolean =>
+  reply !== null && (reply.released || (reply.term === node.term && mayVote(node, node.id)))
 
 /** The wait for voters that may only have stalled. It ends if the cluster has long been without a leader. */
 const awaitsShrinking = (node: NodeState, replica: ReplicaState, { inAll }: Elapsed): boolean => {
@@ -64,7 +56,7 @@ const awaitsShrinking = (node: NodeState, replica: ReplicaState, { inAll }: Elap
   const least = stallMs / electionTimeout
   const leaderless = leadership === null ? (clock() - Math.max(leaderContactAt, ledUntil)) / electionTimeout : 0
   return inAll < Math.max(waits.handOver, least) && leaderless < Math.max(waits.change, least) &&
-    !hasOldLeader(node) && mustGiveUpVote(node, replica)
+    mustGiveUpVote(node, replica)
 }
 
 /** The wait of a replica that keeps its disk. It gives its vote to a successor, or up for the quorum's sake. */
@@ -78,7 +70,7 @@ const awaitsSuccessor = (node: NodeState, replica: ReplicaState, { inAll, sinceC
   const isKnown = node.leadership === null ? isTold(node, replica) : !voters.some((voter) => staying.has(voter))
   if (!isKnown && !node.ownMembership.isSoleVoter) return true
   if (!mayVote(node, id)) return false
-  if (node.leadership?.departures.isAwaited ?? shrinksUnderOldLeader(node)) return true
+  if (node.leadership?.departures.isAwaited === true) return true
   return memberships.isChanging || voters.length > (membership.upkeep?.expect ?? 0) ||
     membership.members.some((member) => staying.has(member.id) && maySucceed(node, replica, member))
 }
@@ -89,7 +81,6 @@ const isLast = (node: NodeState): boolean =>
 /** The wait of a replica that does not come back. A vote that it took along would be lost for good. */
 const awaitsRelease = (node: NodeState, replica: ReplicaState, elapsed: Elapsed, hasBucket: boolean): boolean => {
   const { inAll, sinceChange } = elapsed
-  if (hasOldLeader(node)) return awaitsSuccessor(node, replica, elapsed)
   if (inAll >= waits.copying) return false
   if (!mayVote(node, node.id)) return replica.reply?.released !== true && sinceChange < waits.change
   const departures = node.leadership?.departures

@@ -16,26 +16,26 @@ export const Presence = Schema.Struct({
   address: Schema.NullOr(Address),
   http: Schema.NullOr(HttpAddress),
   features: Schema.Int,
-  /** The level of its program (`Features.ts`). Absent up to version 0.5.0. */
-  level: Schema.optionalKey(Schema.Int),
+  /** The level of its program (`Features.ts`). */
+  level: Schema.Int,
   /** Null while it is empty. */
   clusterId: Schema.NullOr(ClusterId),
   hasLeader: Schema.Boolean,
   /** The number of voters with which it would found a cluster; null if it founds none. */
   expect: Schema.NullOr(Schema.Int),
-  /** Its commit index. Versions up to 0.3.0 send neither this nor the next field. */
-  commit: Schema.optionalKey(Schema.Int),
+  /** Its commit index. */
+  commit: Schema.Int,
   /** True if it needs no other vote to lead. */
-  isSoleVoter: Schema.optionalKey(Schema.Boolean),
+  isSoleVoter: Schema.Boolean,
   /** Absent if it has none. */
   zone: Schema.optionalKey(Schema.String),
-  /** Present if it runs with `voter: false`, and has no vote. This and the next field are absent up to 0.6.0. */
+  /** Present if it runs with `voter: false`, and has no vote. */
   voter: Schema.optionalKey(Schema.Literal(false)),
   disk: Schema.optionalKey(DiskKind),
-  /** The clusters that its own was recovered from. Absent up to version 0.4.0. */
-  predecessors: Schema.optionalKey(Schema.Array(Predecessor)),
-  /** The end of its log, and the voters as of there. Absent up to version 0.4.0. */
-  log: Schema.optionalKey(Schema.Struct({ last: LogId, voters: Schema.Array(NodeId) }))
+  /** The clusters that its own was recovered from. */
+  predecessors: Schema.Array(Predecessor),
+  /** The end of its log, and the voters as of there. */
+  log: Schema.Struct({ last: LogId, voters: Schema.Array(NodeId) })
 })
 export type Presence = typeof Presence.Type
 

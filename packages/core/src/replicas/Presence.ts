@@ -1,5 +1,5 @@
 /** What a node's state says about the node itself, for its meetings and its report. */
-import { ownFeatures, toLevelField } from "../domain/Features.ts"
+import { ownFeatures } from "../domain/Features.ts"
 import type { ClusterId } from "../domain/Identity.ts"
 import { foundedClusterId, voterIds } from "../domain/Membership.ts"
 import { listPredecessors } from "../raft/membership/TombstoneNotes.ts"
@@ -36,7 +36,7 @@ export const readPresence = (node: NodeState): Presence => ({
   address: node.introduction?.address ?? null,
   http: node.parts.http,
   features: ownFeatures,
-  ...toLevelField(node.parts.level()),
+  level: node.parts.level(),
   clusterId: readClusterId(node),
   hasLeader: node.ownMembership.refused === null && hasLeader(node),
   expect: node.replica?.mayFound === true ? node.replica.expect : null,

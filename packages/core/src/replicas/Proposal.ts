@@ -1,13 +1,7 @@
-/**
- * The first membership that a founder proposes (`Founding.ts`).
- *
- * Version 0.3.0 drops the fields of a membership that it does not know. Invariant: no two voters write different forms
- * of one proposal. So a proposal has an `origin` only if all replicas know it, it is never shown to one that does not,
- * and one that has lost its `origin` on the way is neither accepted nor continued.
- */
-import { missingFeatures, toLevelField } from "../domain/Features.ts"
+/** The first membership that a founder proposes (`Founding.ts`). */
+import { belowFloorRefusal, floorLevel, ownFeatures } from "../domain/Features.ts"
 import { compareBallots } from "../domain/Identity.ts"
-import { hasFeature, type Member, type Membership } from "../domain/Membership.ts"
+import type { Member, Membership } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
 import { chooseSpread } from "../raft/rules/Spread.ts"
 import type { Answer } from "./Survey.ts"
@@ -17,13 +11,9 @@ const distinct = (
   answers: ReadonlyArray<Answer>
 ): ReadonlyArray<Answer> => [...new Map(answers.map((answer) => [answer.from.incarnation, answer])).values()]
 
-/** True if an older version has passed this proposal on. */
-export const isIncomplete = (proposal: Membership): boolean =>
-  hasFeature(proposal, "origin") && proposal.origin === undefined
-
 /** The memberships that they have accepted, with that of the highest ballot last. */
 export const listAccepted = (answers: ReadonlyArray<Answer>): ReadonlyArray<Membership> =>
-  answers.flatMap(({ pledge }) => pledge?.accepted ?? []).filter(({ membership }) => !isIncomplete(membership))
+  answers.flatMap(({ pledge }) => pledge?.accepted ?? [])
     .sort((a, b) => compareBallots(a.ballot, b.ballot)).map(({ membership }) => membership)
 
 /**
@@ -52,10 +42,10 @@ export const findObstacle = (answers: ReadonlyArray<Answer>, expect: number): st
   const twin = replicas.find((one) => replicas.some((more) => more !== one && more.from.id === one.from.id))
   if (twin !== undefined) return `several replicas have the id ${twin.from.id}: empty their directories, and set no id`
   if (new Set(replicas.map(({ publicKey }) => publicKey)).size < replicas.length) return "several replicas have one key"
-  const { features = 0, level = 1 } = listAccepted(answers).at(-1) ?? {}
-  const older = answers.find(({ from }) =>
-    missingFeatures(features, from.features).length > 0 || (from.level ?? 1) < level
-  )
+  const unsupported = answers.find(({ from }) => from.level < floorLevel)
+  if (unsupported !== undefined) return `${unsupported.address} cannot take part: ${belowFloorRefusal}`
+  const { level = floorLevel } = listAccepted(answers).at(-1) ?? {}
+  const older = answers.find(({ from }) => from.level < level)
   if (older !== undefined) {
     return `${older.address} runs an older version than the replicas that began to found the cluster: upgrade or stop it`
   }
@@ -78,13 +68,13 @@ export const propose = (answers: ReadonlyArray<Answer>, expect: number, origin: 
     http: from.http,
     standing: "voter"
   }))
-  const membership: Membership = {
+  return {
     members: members.sort((a, b) => a.id < b.id ? -1 : 1),
     tombstones: [],
     outgoing: null,
-    features: answers.reduce((common, { from }) => common & from.features, -1),
+    features: ownFeatures,
     upkeep: { expect, changeCount: 0, changes: [] },
-    ...toLevelField(Math.min(...answers.map(({ from }) => from.level ?? 1)))
+    level: Math.min(...answers.map(({ from }) => from.level)),
+    origin
   }
-  return hasFeature(membership, "origin") ? { ...membership, origin } : membership
 }

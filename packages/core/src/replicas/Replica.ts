@@ -169,7 +169,7 @@ class Replica {
     if (own !== null && own !== from.clusterId) {
       if (wasAsked) return
       this.visitors.set(from.clusterId, { address, until: clock() + lasts.visitor * electionTimeout })
-      if (from.predecessors?.some(({ clusterId }) => clusterId === own) !== true) return
+      if (!from.predecessors.some(({ clusterId }) => clusterId === own)) return
       // A successor counts only once it has answered at a discovered address, so that is asked at once.
       survey.outdateNames()
       if (findSuccessor(survey, own) === undefined) survey.outdate(address)

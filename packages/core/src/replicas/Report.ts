@@ -1,7 +1,8 @@
 /** The texts and the status with which a replica says what it waits for. */
 import type { ReplicaStatus } from "../DistKvStatus.ts"
 import { awaitsSettingAside, refusalText } from "../domain/Identity.ts"
-import { findMember, hasFeature, type MemberChange } from "../domain/Membership.ts"
+import type { MemberChange } from "../domain/Membership.ts"
+import { asksForVote } from "../raft/membership/Announcing.ts"
 import { isFleetingAmongLasting } from "../raft/membership/Disks.ts"
 import type { ReplicaState } from "../raft/membership/ReplicaState.ts"
 import { listConnected } from "../raft/membership/Upkeep.ts"
@@ -33,7 +34,7 @@ export const describeRemedy = (
  * because a replica that closed early does not know that it has lost its vote since.
  */
 export const describeNeededVoters = (node: NodeState, present: ReadonlyArray<Presence>): string | null => {
-  const [newest] = present.flatMap(({ log }) => log ?? []).sort((a, b) => isUpToDate(a.last, b.last) ? -1 : 1)
+  const [newest] = present.map(({ log }) => log).sort((a, b) => isUpToDate(a.last, b.last) ? -1 : 1)
   if (newest === undefined || newest.voters.length > 2 || present.some((one) => one.hasLeader)) return null
   const connected = listConnected(node)
   const needed = newest.voters.filter((id) => !connected.has(id) && !present.some((one) => one.id === id)).join(" and ")
@@ -60,16 +61,12 @@ export const describeLack = (node: NodeState, replica: ReplicaState): string | n
       ? "the cluster is electing a leader"
       : `the cluster has no quorum, because its voters ${away} cannot be reached. ${describeRemedy(node)}`
   }
+  if (node.floor.obstacle !== null) return node.floor.obstacle
   if (!node.ownMembership.isCommittedMember(node.id)) return "this replica is catching up with the leader"
   if (!replica.voter && node.isVoter) {
     return "this member has voter: false, but keeps its directory's vote until the other voters can do without it"
   }
-  if (replica.voter && replica.declinedVote && findMember(membership, node.id)?.standing === "learner") {
-    return "this directory has run with voter: false, and can vote again once the leader runs this version"
-  }
-  if (replica.expect !== null && !hasFeature(membership, "upkeep")) {
-    return "the cluster keeps its voters by itself only once all members run this version"
-  }
+  if (asksForVote(node)) return "this directory has run with voter: false, and asks the leader for its vote"
   const expect = membership.upkeep?.expect
   if (expect === undefined) return null
   const spares = membership.members.filter(({ id, standing }) => standing === "joining" && connected.has(id))

@@ -47,7 +47,7 @@ export class SoleVoter {
         this.warnedOfRun = from.run
         this.warning = `${found}; this one was first, and goes on serving. ${remedy}`
       }
-    } else if ((from.commit ?? 0) > state.log.last) {
+    } else if (from.commit > state.log.last) {
       // Nothing commits without a sole voter's disk.
       this.stopReason ??= `this data directory is an old copy: ${other} has committed entries that it lacks. ` +
         "Start this replica with its current directory, or with an empty one"

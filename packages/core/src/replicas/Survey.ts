@@ -1,5 +1,6 @@
 /** The discovered addresses, and the latest answer from each. Each is asked on its own, so none delays another. */
 import { Duration, Effect, FiberMap, Result, type Scope } from "effect"
+import { floorRelease } from "../domain/Features.ts"
 import { parseReachable } from "../domain/HostPort.ts"
 import type { Address, PublicKey } from "../domain/Identity.ts"
 import type { Discovery } from "../ports/Discovery.ts"
@@ -54,6 +55,10 @@ export interface SurveyParts {
 export const unreadyHint = "; in Kubernetes, its Service needs publishNotReadyAddresses: true"
 
 const pending = "no answer yet"
+
+/** The reason for an address whose replica is alive, and may have data. */
+export const unreadableReply: string = `its reply cannot be read; it may run a version before ${floorRelease}, ` +
+  "or a much newer one"
 
 /** The time limit of a meeting or a lookup, in milliseconds. A connection needs several round trips. */
 export const meetingMs = (node: NodeState): number => Math.max(5000, 3 * node.parts.electionTimeout)
@@ -182,7 +187,7 @@ export class Survey {
     return meet.pipe(
       Effect.flatMap(({ ownAddress, publicKey, reply: text }) => {
         const reply = replyText.decode(text)
-        if (reply === null) return Effect.fail("its reply cannot be read; it may run a much newer version")
+        if (reply === null) return Effect.fail(unreadableReply)
         from = reply.from
         met(from, address)
         return publicKey === node.parts.publicKey && reply.from.run !== node.session.run

@@ -3,13 +3,7 @@ import { Result, Schema } from "effect"
 import { InvalidRequest } from "../DistKvError.ts"
 import type { Outcome } from "../domain/Command.ts"
 import { maxKeyBytes } from "../domain/Entry.ts"
-import {
-  describeIndex,
-  findSpecFlaw,
-  indexLevelRefusal,
-  indexNumbers,
-  type IndexStatus
-} from "../domain/indexes/Definition.ts"
+import { describeIndex, findSpecFlaw, indexNumbers, type IndexStatus } from "../domain/indexes/Definition.ts"
 import { findIndexRequest, IndexRequest } from "../domain/indexes/IndexRequest.ts"
 import { indexRoot } from "../domain/indexes/Layout.ts"
 import { maxTxnBytes, maxTxnEntries } from "../domain/Txn.ts"
@@ -30,12 +24,6 @@ export const checkIndexRequest = (txn: Txn): InvalidRequest | null => {
   const flaw = request.action === "declare" ? findSpecFlaw(request.prefix, request.on) : null
   return flaw === null ? null : invalid(`index: ${flaw}`)
 }
-
-/** How a node of 0.8.0 or earlier refuses such a txn, over frames and over HTTP. */
-const unknownField = /unknown option "index"|^not a transaction: .* at \["index"\]/
-
-export const explainOlderNode = (error: InvalidRequest): InvalidRequest =>
-  unknownField.test(error.message) ? invalid(indexLevelRefusal) : error
 
 const split = "so nothing was changed. Change fewer records at once, or give deleteRange a limit"
 

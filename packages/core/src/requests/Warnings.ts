@@ -24,7 +24,7 @@ export const warnSparingly = (kv: object, topic: string, message: string): Effec
     return Effect.logWarning(burst.count === mostWarnings ? message + note : message)
   })
 
-/** Warns of each field that `known` does not have. Released versions accept them, so they cannot be refused. */
+/** Warns of each field that `known` does not have. */
 export const warnOfUnknownOptions = (path: string, given: unknown, known: object): Effect.Effect<void> =>
   Effect.suspend(() => {
     const names = Object.keys(known)

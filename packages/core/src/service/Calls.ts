@@ -13,10 +13,8 @@ import {
   type WriteError
 } from "../DistKvError.ts"
 import type { Command, Outcome } from "../domain/Command.ts"
-import type { Feature } from "../domain/Features.ts"
 import { refusalText } from "../domain/Identity.ts"
 import { maxCommandBytes } from "../domain/LogEntry.ts"
-import { hasFeature } from "../domain/Membership.ts"
 import { PacedRefusals } from "../domain/overload/PacedRefusals.ts"
 import { shedRetryMs } from "../domain/overload/Reason.ts"
 import type { LogIndex } from "../domain/Position.ts"
@@ -29,12 +27,11 @@ import type { Checked } from "../requests/Checks.ts"
 import { explainIndexRefusal } from "../requests/IndexChecks.ts"
 import type { ReadDemand } from "../requests/Requests.ts"
 import type { Place } from "../requests/SessionChecks.ts"
-import { encodeCommand, flawOfLevel, missingFeature } from "../store/Commands.ts"
+import { encodeCommand } from "../store/Commands.ts"
 import { Share } from "./admission/Share.ts"
 import { checkDemand, Shedding } from "./admission/Shedding.ts"
 import { Durations } from "./Durations.ts"
-import { awaitFeature } from "./FeatureWait.ts"
-import { type CallCounters } from "./NodeStatus.ts"
+import type { CallCounters } from "./NodeStatus.ts"
 import { awaitsJoin, explained } from "./NotJoined.ts"
 import { ending, traceCall } from "./TracedCalls.ts"
 import { UploadWaits } from "./UploadWaits.ts"
@@ -97,26 +94,23 @@ export class Calls {
     return Math.max(0, this.node.state.now - began) / 1000
   }
 
-  /** Proposes a command and waits for its outcome. If it `needs` a feature, it first waits for that. */
+  /** Proposes a command and waits for its outcome. */
   write<A, E = never>(
     command: Checked<Command>,
     timeout: Checked<number>,
     toResult: (outcome: Outcome, record: Uint8Array) => Exit.Exit<A, WriteError | E>,
-    place: Checked<Place | null> = null,
-    needs?: Feature
+    place: Checked<Place | null> = null
   ): Effect.Effect<A, WriteError | E> {
     return Effect.callback<A, WriteError | E>((resume) => {
-      const { node, turns } = this
-      const isSupported = needs === undefined || hasFeature(node.state.membership, needs)
-      if ((isSupported && turns.isIdle) || command instanceof InvalidRequest || timeout instanceof InvalidRequest) {
+      const { turns } = this
+      if (turns.isIdle || command instanceof InvalidRequest || timeout instanceof InvalidRequest) {
         return this.beginWrite(command, timeout, toResult, place, resume)
       }
-      const prepare = isSupported ? Effect.void : awaitFeature(node, needs, timeout)
       resume(
         turns.take<unknown, A, WriteError | E>(
           command,
           timeout,
-          prepare,
+          Effect.void,
           (_, left, next) => this.beginWrite(command, left, toResult, place, next)
         )
       )
@@ -139,10 +133,6 @@ export class Calls {
     const refusal = this.refuseWrite(command._tag === "EndLease") ?? (backlog && this.refuseIfStarved(timeout))
     if (refusal !== null) return this.refuse(refusal, done)
     if (place instanceof InvalidRequest) return done(Exit.fail(place))
-    const feature = missingFeature(command, this.node.state.membership)
-    if (feature !== null) return done(Exit.fail(unsupportedYet(feature)))
-    const flaw = flawOfLevel(command, this.node.state.membership)
-    if (flaw !== null) return done(Exit.fail(new InvalidRequest({ message: flaw })))
     const record = encodeCommand(command, place?.session, place?.sequence)
     if (record.length > maxCommandBytes) {
       const message = `the command is larger than ${maxCommandBytes} bytes; send fewer or smaller values`
@@ -356,8 +346,3 @@ const toWriteError = (settlement: Exclude<WriteSettlement, { readonly _tag: "App
   settlement._tag === "Failed"
     ? settlement.error
     : new StorageFailed({ message: "a write of this node was answered like a forwarded one" })
-
-export const unsupportedYet = (feature: Feature): InvalidRequest =>
-  new InvalidRequest({
-    message: `this call needs every member to run a version that supports it (${feature}); nothing was changed`
-  })

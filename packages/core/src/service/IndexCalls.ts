@@ -39,7 +39,6 @@ const toRevision = (change: Change) => (outcome: Outcome, record: Uint8Array): E
   ))
 }
 
-/** It reads first, also before a change: a node that is catching up does not know the level of its cluster yet. */
 export const serveIndexRequest = Effect.fnUntraced(function*(
   node: RaftNode,
   calls: Calls,
@@ -55,8 +54,7 @@ export const serveIndexRequest = Effect.fnUntraced(function*(
       const indexes = machine.tables.indexes.all.filter(({ prefix }) => prefix.startsWith(request.prefix)).map(toStatus)
       return Exit.succeed({ succeeded: true as const, revision: machine.revision, responses: [], indexes })
     })
-  const before = yield* inspect({ consistency: "linearizable", minRevision: 0 as Revision })
-  if (request.action === "inspect") return before
+  if (request.action === "inspect") return yield* inspect({ consistency: "linearizable", minRevision: 0 as Revision })
   const minRevision = yield* calls.write(toCommand(node, request), left(), toRevision(request), place)
   return yield* Effect.mapError(
     inspect({ consistency: "stale", minRevision }),

@@ -15,7 +15,7 @@ import { demandOf } from "../requests/Requests.ts"
 import { type Place, placeOf } from "../requests/SessionChecks.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
 import type { Calls } from "./Calls.ts"
-import { awaitFeature } from "./FeatureWait.ts"
+import { awaitFloor } from "./FloorWait.ts"
 import { lookAtLeases } from "./LeaseList.ts"
 import { makeLeaseQuestions } from "./LeaseQuestions.ts"
 import { countingRefusal } from "./NodeStatus.ts"
@@ -30,7 +30,7 @@ export const leastTtl = (node: RaftNode): number => Math.ceil(minTtlTimeouts * n
 
 export const keepAllAlive = (node: RaftNode, renewals: KeepAliveBatch): DirectCalls["keepAlive"] => (ids, options) =>
   Effect.flatMap(
-    awaitFeature(node, "leases", checkKeepAlives(ids, options)),
+    awaitFloor(node, checkKeepAlives(ids, options)),
     (left) => countingRefusal(node, renewals.askAll(ids, left))
   )
 
@@ -85,8 +85,7 @@ export const makeLeaseCalls = (
 ): Leases => {
   const { machine, parts } = node.state
   const questions = makeLeaseQuestions(node, false)
-  const awaitLeases = (options: CallOptions | undefined) =>
-    awaitFeature(node, "leases", checkTimeout(writeOptions.call, options))
+  const awaitLeases = (options: CallOptions | undefined) => awaitFloor(node, checkTimeout(writeOptions.call, options))
   const write = <A, E>(
     options: WriteOptions | undefined,
     propose: (left: number, place: Place | null) => Effect.Effect<A, E>
@@ -94,7 +93,7 @@ export const makeLeaseCalls = (
     const timeout = checkTimeout(writeOptions.write, options)
     const place = placeOf(options)
     if (place instanceof InvalidRequest) return Effect.fail(place)
-    return Effect.flatMap(awaitFeature(node, "leases", timeout), (left) => propose(left, place))
+    return Effect.flatMap(awaitFloor(node, timeout), (left) => propose(left, place))
   }
   const chooseId = (place: Place | null): LeaseId =>
     place === null
@@ -142,7 +141,7 @@ export const makeLeaseCalls = (
       const checked = checkLeaseList(options)
       if (checked instanceof InvalidRequest) return Effect.fail(checked)
       return Effect.flatMap(
-        awaitFeature(node, "leases", checked.timeout),
+        awaitFloor(node, checked.timeout),
         (left) => calls.read(demandOf({}), left, lookAtLeases(node.state, checked.page, owner))
       )
     }

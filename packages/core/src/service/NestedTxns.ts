@@ -30,8 +30,8 @@ export interface NestedResult {
 }
 
 /**
- * Returns the flaw if a `set` on the path cannot be done. Fails with `InvalidRequest` beyond a limit, and while a
- * member lacks the feature. In these cases, nothing was changed.
+ * Returns the flaw if a `set` on the path cannot be done. Fails with `InvalidRequest` beyond a limit. In both
+ * cases, nothing was changed.
  */
 export type NestedCall = (
   txn: NestedTxn,

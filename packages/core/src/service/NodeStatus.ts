@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import type { MemberStatus, NodeMetrics, Readiness, RoleName, Status } from "../DistKv.ts"
 import type { ServiceError } from "../DistKvError.ts"
 import type { StoreMetrics } from "../DistKvStatus.ts"
-import { findMember, needsLink } from "../domain/Membership.ts"
+import { findMember, isBelowFloor, needsLink } from "../domain/Membership.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { readDiskStatus } from "../raft/disks/DiskStatus.ts"
@@ -32,7 +32,8 @@ export const readiness = (node: NodeState, failed: boolean, closing: boolean): R
       parts.permit?.awaitsComparison !== true && commitLag.isWithin(parts.electionTimeout, commit, applied, now),
     storage: !failed && !node.diskSpace.isFull && !node.diskSpeed.isStalled,
     open: !closing,
-    member: node.ownMembership.refused === null && node.ownMembership.isCommittedMember(node.id),
+    member: node.ownMembership.refused === null && node.ownMembership.isCommittedMember(node.id) &&
+      !isBelowFloor(node.membership) && !isBelowFloor(node.machine.membership),
     ...(node.replica !== null && { voters: hasPlace(node, node.replica) })
   }
 }

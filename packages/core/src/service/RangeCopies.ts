@@ -165,7 +165,7 @@ const streamCopy = (node: RaftNode, copy: EntryCopy, pages: RangeCopy["entries"]
   })
 }
 
-/** A store of the first release cannot copy a range, but it can copy the whole state. */
+/** A minimal store cannot copy a range, but it can copy the whole state. */
 const copyFromSnapshot = Effect.fnUntraced(function*(
   node: RaftNode,
   scan: Scan

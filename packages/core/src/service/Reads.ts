@@ -4,15 +4,14 @@ import type { DirectCalls, Done } from "../DirectCalls.ts"
 import type { AtRevision, DistKv, EntriesOptions, ListOptions, ListResult, ReadEntry, ReadOptions } from "../DistKv.ts"
 import { type Compacted, InvalidRequest, KeyNotFound, type ReadError } from "../DistKvError.ts"
 import type { Key } from "../domain/Entry.ts"
-import { hasFeature } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { answered } from "../requests/Answers.ts"
 import { type Checked, checkKeys, keyOf } from "../requests/Checks.ts"
 import type { Page } from "../requests/Page.ts"
 import { atOf, deadlineOf, demandOf, pageOf, type ReadDemand } from "../requests/Requests.ts"
-import { type Calls, type Look, unsupportedYet } from "./Calls.ts"
-import { awaitFeature } from "./FeatureWait.ts"
+import type { Calls, Look } from "./Calls.ts"
+import { awaitFloor, explainFloorWait } from "./FloorWait.ts"
 import { demandAt, entryLook, manyLook, pageLook } from "./LongReads.ts"
 import { presentPageLook } from "./Pages.ts"
 import { copyPages, type ServedCopy } from "./RangeCopies.ts"
@@ -51,7 +50,7 @@ const readAt = <A, E>(
   if (demand instanceof InvalidRequest) return Effect.fail(demand)
   if (at === null) return Effect.suspend(() => calls.read(demand, timeout, begin()))
   return Effect.flatMap(
-    awaitFeature(node, "past", timeout),
+    awaitFloor(node, timeout),
     (left) => calls.read(demandAt(node.state, demand, at), left, lookInPast(demand, begin()))
   )
 }
@@ -69,7 +68,7 @@ export const makeDirectGet = (node: RaftNode, calls: Calls): DirectCalls["get"] 
     const demand = demandOf(options)
     if (at instanceof InvalidRequest) return done(Exit.fail(at))
     if (demand instanceof InvalidRequest) return done(Exit.fail(demand))
-    if (!hasFeature(state.membership, "past")) return done(Exit.fail(unsupportedYet("past")))
+    if (!state.floor.isReached) return done(Exit.fail(explainFloorWait(state)))
     const look = lookInPast(demand, entryLook(node, key, at!))
     calls.beginRead<ReadEntry, KeyNotFound | Compacted | InvalidRequest>(
       demandAt(state, demand, at!),

@@ -107,7 +107,7 @@ const makeService = (node: RaftNode, calls: Calls, common: Common): DistKv["Serv
     const redis = common.readRedis?.()
     return { ...readStatus(state, node.refusal() !== null, node.isClosing(), report), ...(redis && { redis }) }
   }
-  const entryCalls = { ...makeReads(node, calls), ...makeWrites(node, calls, valueBytes) }
+  const entryCalls = { ...makeReads(node, calls), ...makeWrites(calls, valueBytes) }
   const renewals = makeLeaseQuestions(node, true)
   const leases = makeLeaseCalls(node, calls, renewals)
   const txn = makeDirectTxn(node, calls, valueBytes)

@@ -18,23 +18,13 @@ import {
   SessionExpired,
   type WriteError
 } from "../DistKvError.ts"
-import { findUpgradeUse } from "../domain/calls/UpgradeRequest.ts"
 import type { CommandOf, Outcome } from "../domain/Command.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { findIndexRequest } from "../domain/indexes/IndexRequest.ts"
 import { maxLeases } from "../domain/Lease.ts"
 import { closesIndexKeys } from "../domain/LogRules.ts"
-import { hasFeature } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
-import {
-  isAttachingSet,
-  isRead,
-  maxTxnBytes,
-  maxTxnEntries,
-  type PastReadSizes,
-  readsPast,
-  type TxnResponse
-} from "../domain/Txn.ts"
+import { isRead, type PastReadSizes, readsPast, type TxnResponse } from "../domain/Txn.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { readStored } from "../node/readStored.ts"
 import type { NodeState } from "../raft/roles/NodeState.ts"
@@ -44,18 +34,16 @@ import type { ReadDemand } from "../requests/Requests.ts"
 import { type Place, placeOf } from "../requests/SessionChecks.ts"
 import { txnCommand } from "../requests/TxnChecks.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
-import { missingFeature } from "../store/Commands.ts"
 import { measurePastReads } from "../store/commands/PastReadSizes.ts"
 import { type FinishedTxn, type Running, type TxnMode, TxnRun } from "../store/commands/TxnRun.ts"
 import type { Txn, TxnResult } from "../Txn.ts"
 import type { Calls, Look } from "./Calls.ts"
-import { awaitFeature } from "./FeatureWait.ts"
-import { finishFirstLevel } from "./FinishUpgrade.ts"
+import { awaitFloor } from "./FloorWait.ts"
 import { serveIndexRequest } from "./IndexCalls.ts"
 import { leastTtl, tooManyLeases } from "./LeaseCalls.ts"
 import { measured, workLimit } from "./LongReads.ts"
 import { withTime } from "./TimeLeft.ts"
-import { type Refused, refusedTxn, takenLease, tooLarge } from "./TxnRefusals.ts"
+import { type Refused, refusedTxn, takenLease } from "./TxnRefusals.ts"
 
 type Command = CommandOf<"GuardedTxn">
 
@@ -165,29 +153,18 @@ class TxnCall {
 
   /** Begins the call. Most txns that write need no preparation, and so no fiber. */
   begin(resume: Resume): void {
-    const { calls: { turns }, command, node: { state: { membership } } } = this
+    const { calls: { turns }, command } = this
     const { claim, otherwise, whenHeld } = command
     if (claim === undefined && whenHeld.every(isRead) && otherwise.every(isRead)) {
       return resume(this.read(command, linearizable))
     }
-    const missing = missingFeature(command, membership)
-    const use = missing === "level" && claim !== undefined ? findUpgradeUse(claim) : null
-    if (use !== null) {
-      const again = Effect.callback<TxnResult, WriteError | Refused>((next) => this.begin(next))
-      return resume(Effect.andThen(finishFirstLevel(this.node, use, this.left), again))
-    }
-    // A member refuses these at once, so that the caller can do without them.
-    if ((missing === "counters" || missing === "level") && membership.members.length > 0) {
-      return this.write(command, resume)
-    }
-    const isReady = missing === null && !whenHeld.some(readsPast) &&
-      !otherwise.some(readsPast)
+    const isReady = !whenHeld.some(readsPast) && !otherwise.some(readsPast)
     if (isReady && turns.isIdle) return this.write(command, resume)
     resume(
       turns.take<Command, TxnResult, WriteError | Refused>(
         command,
         this.left,
-        this.prepare(),
+        isReady ? Effect.succeed(command) : this.measure(),
         (prepared, _, next) => this.write(prepared, next)
       )
     )
@@ -205,24 +182,13 @@ class TxnCall {
     )
   }
 
-  /** Returns the command to propose. */
-  private prepare(): Effect.Effect<Command, ReadError> {
-    return Effect.gen({ self: this }, function*() {
-      const { calls, command, node } = this
-      const operations = [...command.whenHeld, ...command.otherwise]
-      yield* awaitFeature(node, "txn", this.left)
-      // There is no wait for `txnGrants`: the caller is refused, and can grant the lease separately.
-      if (operations.some(isAttachingSet)) yield* awaitFeature(node, "leases", this.left)
-      if (!operations.some(readsPast)) return command
-      const pastReads = yield* calls.read(linearizable, this.left, sizesLook(node.state, command))
-      if (hasFeature(node.state.membership, "measuredTxns")) return { ...command, pastReads }
-      // Older members would not count these reads, so both branches must be within the limits now.
-      for (const { bytes, entries } of [pastReads.whenHeld, pastReads.otherwise]) {
-        if (entries > maxTxnEntries) return yield* tooLarge(maxTxnEntries)
-        if (bytes > maxTxnBytes) return yield* tooLarge(maxTxnBytes)
-      }
-      return command
-    })
+  /** Returns the command with the sizes of its reads of the past. */
+  private measure(): Effect.Effect<Command, ReadError> {
+    const { calls, command, node } = this
+    return awaitFloor(node, this.left).pipe(
+      Effect.flatMap((left) => calls.read(linearizable, left, sizesLook(node.state, command))),
+      Effect.map((pastReads) => ({ ...command, pastReads }))
+    )
   }
 
   private write(command: Command, resume: Resume): void {

@@ -1,5 +1,5 @@
 /**
- * Most writes are proposed at once. Some first wait for the upgrade of a member, or measure their reads of the past.
+ * Most writes are proposed at once. A txn may first have to measure its reads of the past.
  * Later writes to the same keys then wait behind them. So does a revocation, which may release their lock.
  */
 import { Duration, Effect } from "effect"

@@ -1,5 +1,5 @@
 /** The calls that become entries of the log. Each turns the outcome of its command into its result. */
-import { Effect, Exit } from "effect"
+import { Exit } from "effect"
 import type {
   DeleteOptions,
   DeleteRangeOptions,
@@ -10,13 +10,11 @@ import type {
   SetOptions,
   SetResult
 } from "../DistKv.ts"
-import { Compacted, InvalidRequest, LeaseNotFound, type WriteError } from "../DistKvError.ts"
-import { maxTxnOperations, type Outcome } from "../domain/Command.ts"
+import { Compacted, LeaseNotFound, type WriteError } from "../DistKvError.ts"
+import type { Outcome } from "../domain/Command.ts"
 import type { LeaseId } from "../domain/Lease.ts"
 import type { Revision } from "../domain/Position.ts"
-import type { RaftNode } from "../node/RaftNode.ts"
 import { answered, futureRevision, owned, refusedOutcome, toWriteOutcome } from "../requests/Answers.ts"
-import { isAttaching } from "../requests/AttachChecks.ts"
 import { checkTimeout, invalid } from "../requests/Checks.ts"
 import { keyPlaceOf, placeOf } from "../requests/SessionChecks.ts"
 import {
@@ -28,7 +26,6 @@ import {
   writeOptions
 } from "../requests/WriteChecks.ts"
 import type { Calls } from "./Calls.ts"
-import { awaitFeature } from "./FeatureWait.ts"
 
 interface CompactResult {
   readonly compactRevision: Revision
@@ -94,14 +91,13 @@ type Writes = Pick<
 >
 
 /** The calls that become entries of the log. */
-export const makeWrites = (node: RaftNode, calls: Calls, valueBytes: number): Writes => ({
+export const makeWrites = (calls: Calls, valueBytes: number): Writes => ({
   set: ((key: string, value: Uint8Array | string, options?: SetOptions & LeaseOption) =>
     calls.write(
       setCommand(key, value, options, valueBytes),
       checkTimeout(writeOptions.set, options),
       toAttachedSetResult(options),
-      placeOf(options),
-      isAttaching(options) ? "leases" : undefined
+      placeOf(options)
     )) as DistKv["Service"]["set"],
   setMany: (entries, options) =>
     calls.write(
@@ -109,17 +105,14 @@ export const makeWrites = (node: RaftNode, calls: Calls, valueBytes: number): Wr
       checkTimeout(writeOptions.write, options),
       (outcome, record) =>
         outcome._tag === "Done" ? Exit.succeed({ revision: outcome.revision }) : refusedOutcome(outcome, record),
-      placeOf(options),
-      // A node that is still joining waits for its cluster's level, as it does for a txn.
-      Array.isArray(entries) && entries.length > maxTxnOperations ? "txn" : undefined
+      placeOf(options)
     ),
   delete: (key, options) =>
     calls.write(
       deleteCommand(key, options),
       checkTimeout(writeOptions.delete, options),
       toDeleteResult(options),
-      placeOf(options),
-      options?.previous === true ? "past" : undefined
+      placeOf(options)
     ),
   deleteRange: (options) =>
     calls.write<DeleteRangeResult>(
@@ -128,14 +121,8 @@ export const makeWrites = (node: RaftNode, calls: Calls, valueBytes: number): Wr
       toDeleteRangeResult(options),
       placeOf(options)
     ),
-  compact: (revision, options) => {
-    const command = compactCommand(revision)
-    if (command instanceof InvalidRequest) return Effect.fail(command)
-    return Effect.flatMap(
-      awaitFeature(node, "past", checkTimeout(writeOptions.call, options)),
-      (left) => calls.write(command, left, toCompactResult(revision))
-    )
-  },
+  compact: (revision, options) =>
+    calls.write(compactCommand(revision), checkTimeout(writeOptions.call, options), toCompactResult(revision)),
   openSession: (options) =>
     calls.write(
       { _tag: "OpenSession", owner: null },

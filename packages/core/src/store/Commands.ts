@@ -6,7 +6,6 @@
  */
 import { getU64 } from "../domain/Bytes.ts"
 import { type Command, commandKind, type CommandOf } from "../domain/Command.ts"
-import type { Feature } from "../domain/Features.ts"
 import {
   type LogEntry,
   type LogEntryFields,
@@ -17,7 +16,6 @@ import {
   sessionAt,
   unacknowledgedAt
 } from "../domain/LogEntry.ts"
-import { hasFeature, levelOf, type Membership } from "../domain/Membership.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import { ByteReader } from "../formats/ByteReader.ts"
 import { readRecord, sequenceOf, stamp, unacknowledgedOf } from "../formats/RecordCodec.ts"
@@ -155,19 +153,6 @@ export const guessChanges = (record: Uint8Array): number => byKind[kindOf(record
 
 /** True if commands of this kind have a `prepare` step. */
 export const needsPreparing = (kind: number): boolean => byKind[kind]?.prepare !== undefined
-
-/** A feature that the command needs and the membership lacks; null if the command may enter the log. */
-export const missingFeature = (command: Command, membership: Membership): Feature | null => {
-  const definition = definitionOf(command)
-  const feature = definition.featureOf(command)
-  if (feature !== null && !hasFeature(membership, feature)) return feature
-  const other = definition.otherFeatureOf?.(command) ?? null
-  return other === null || hasFeature(membership, other) ? null : other
-}
-
-/** Why the level of the membership is too low for the command; null if it is not. */
-export const flawOfLevel = (command: Command, membership: Membership): string | null =>
-  definitionOf(command).flawAtLevel?.(command, levelOf(membership)) ?? null
 
 /** Encodes and stamps; for tests and tools, since a node does the two at different times. */
 export const entryOf = (fields: LogEntryFields): LogEntry =>

@@ -150,8 +150,8 @@ const resultAt = (
 }
 
 /**
- * The answer of a node that cannot find the entry of the first answer, although other members may. Stores that were
- * written for the first release find only the first event of a revision, and cannot read the past.
+ * The answer of a node that cannot find the entry of the first answer, although other members may. A minimal store
+ * finds only the first event of a revision, and cannot read the past.
  */
 interface LostAnswer extends Extract<Outcome, { readonly _tag: "SessionExpired" }> {
   readonly first: FormatName

@@ -1,7 +1,7 @@
 /**
  * Reads the history in order: first the events that the store has, then those of the overlay's layers.
  *
- * A store that was written for the first release finds only the first event of a revision. So a revision with more of
+ * A store without `eventsUnsafe` finds only the first event of a revision. So a revision with more of
  * them can be read only until a checkpoint has it.
  */
 import type { Key } from "../domain/Entry.ts"

@@ -7,7 +7,7 @@
  *
  * Revisions and log indexes, from which session ids derive, continue at the wall clock (`order/FirstRevision.ts`).
  */
-import { feature, toLevelField } from "../domain/Features.ts"
+import { floorLevel } from "../domain/Features.ts"
 import type { ClusterId } from "../domain/Identity.ts"
 import { knowsOrigin } from "../domain/LogRules.ts"
 import { levelOf, type Membership, sessionNumber } from "../domain/Membership.ts"
@@ -54,16 +54,11 @@ export const isForNewCluster = (row: Uint8Array): boolean => isOfClock(row) || i
 const isOfLeases = (row: Uint8Array): boolean => numberIn(row, 8) === tableSpan || isExpiryBlock(numberIn(row, 8))
 
 /**
- * The new cluster has the level of its data. So an unfinished upgrade can still be rolled back, and a program that is
- * too old for the data still refuses it. A snapshot of etcd has no members, and no level.
+ * The new cluster has the level of its data, if that is supported. So an unfinished upgrade can still be rolled back,
+ * and a program that is too old for the data still refuses it. A snapshot of etcd has no members, and no level.
  */
-const keepLevel = (membership: Membership, old: Membership): Membership => {
-  if (old.members.length === 0 || membership.features === undefined) return membership
-  const { level: _, ...rest } = membership
-  return levelOf(old) === 0
-    ? { ...rest, features: membership.features & ~feature.level }
-    : { ...rest, ...toLevelField(levelOf(old)) }
-}
+const keepLevel = (membership: Membership, old: Membership): Membership =>
+  old.members.length === 0 ? membership : { ...membership, level: Math.max(levelOf(old), floorLevel) }
 
 /** The header of the new cluster's snapshot. */
 export const renewedHeader = (

@@ -1,8 +1,6 @@
 /** Turns a finished run of a transaction into one txn, and explains why the store refuses that. */
 import { Effect } from "effect"
 import { type Compacted, CompareFailed, type InvalidRequest, OutcomeUnknown } from "../DistKvError.ts"
-import { unchangedRangeRefusal } from "../domain/calls/UnchangedRange.ts"
-import { wideTxnRefusal } from "../domain/calls/WideTxn.ts"
 import { maxWideTxnOperations } from "../domain/Command.ts"
 import { maxTxnEntries } from "../domain/Txn.ts"
 import { invalid } from "../requests/Checks.ts"
@@ -37,18 +35,9 @@ export const prepareCommit = Effect.fnUntracedEager(function*(
   return { guards, ops }
 })
 
-/** How a node of 0.6.0 or earlier refuses the guard of a range, over frames and over HTTP. */
-const unknownGuard = /unknown option "unchanged"|^not a transaction: .* at \["if"\]/
-
-/** How a node of 0.7.0 or earlier refuses a wide txn. */
-const olderLimit = /(guards|operations), and the limit is 128:|more than 8192 values/
-
-const explain = (error: TransactionError | Compacted): TransactionError => {
-  // A commit reads no history, so only its answer can be lost with that.
-  if (error._tag === "Compacted") return new OutcomeUnknown({ message: error.message })
-  if (error._tag === "InvalidRequest" && olderLimit.test(error.message)) return invalid(wideTxnRefusal)
-  return error._tag === "InvalidRequest" && unknownGuard.test(error.message) ? invalid(unchangedRangeRefusal) : error
-}
+/** A commit reads no history, so only its answer can be lost with that. */
+const explain = (error: TransactionError | Compacted): TransactionError =>
+  error._tag === "Compacted" ? new OutcomeUnknown({ message: error.message }) : error
 
 /** The store repeats a txn wherever that is safe, so this is one call with all the time that is left. */
 export const sendCommit = (

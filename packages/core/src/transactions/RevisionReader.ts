@@ -74,7 +74,7 @@ export class RevisionReader {
       if (error._tag !== "InvalidRequest" || others.length === 0) return Effect.fail(error)
       // Together, the values may be too large, or the caller may lack the right to one of the others.
       if (!isWide) return this.fetch([key])
-      // A server up to 0.7.0 also reads fewer keys at once.
+      // Smaller batches may still fit.
       this.batchSize = maxTxnOperations
       for (const other of others) wanted.add(other)
       return this.fetchWithOthers(key)

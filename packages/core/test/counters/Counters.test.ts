@@ -1,17 +1,15 @@
 /** Counters on the nodes of a simulated cluster. */
 import { SimCluster } from "@distkv/simulator"
-import { followersOf, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
+import { followersOf, leaderOf, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { baseline, feature, ownFeatures } from "../../src/domain/Features.ts"
-import { Counter, DistKv, type IncrementOptions, InvalidRequest, Op, OutcomeUnknown } from "../../src/index.ts"
+import { Counter, DistKv, type IncrementOptions } from "../../src/index.ts"
 
-const older = ownFeatures & ~feature.counters
 const most = Number.MAX_SAFE_INTEGER
 
 /** Keys are swept with heartbeats, which are rare here. */
-const start = (features = ownFeatures) => {
-  const cluster = SimCluster.make({ nodes: 3, features, settings: { electionTimeout: 3000, heartbeat: 600 } })
+const start = () => {
+  const cluster = SimCluster.make({ nodes: 3, settings: { electionTimeout: 3000, heartbeat: 600 } })
   const leader = leaderOf(cluster)
   const [follower] = followersOf(cluster)
   const run = <A, E>(effect: Effect.Effect<A, E, DistKv>): A => cluster.call(follower, effect)
@@ -29,10 +27,10 @@ const addAtOnce = (calls: ReadonlyArray<IncrementOptions>) =>
     }
   )
 
-describe.each([["in the store", ownFeatures], ["with an older member", older]])("a counter %s", (_, features) => {
-  // fails-with: window-ends-only-when-swept, increment-prolongs-its-window, fallback-ignores-the-end-of-a-window
+describe("a counter", () => {
+  // fails-with: window-ends-only-when-swept, increment-prolongs-its-window
   it("ends with the window of its first increment, also before it is swept", () => {
-    const { add, cluster, kv, run } = start(features)
+    const { add, cluster, kv, run } = start()
     let unswept = 0
     for (let i = 0; i < 4; i++) {
       assert.include(add({ window: 1000 }), { value: 1, endsInMs: 1000 })
@@ -48,7 +46,7 @@ describe.each([["in the store", ownFeatures], ["with an older member", older]])(
   })
 
   it("keeps its lease, and its value when it gets a window", () => {
-    const { add, kv, run } = start(features)
+    const { add, kv, run } = start()
     const { id } = run(kv.leases.grant({ ttl: "1h" }))
     run(kv.set("n", "41", { lease: id }))
     assert.include(add(), { value: 42, endsInMs: null })
@@ -58,7 +56,7 @@ describe.each([["in the store", ownFeatures], ["with an older member", older]])(
   })
 
   it("refuses a value that is no counter", () => {
-    const { run } = start(features)
+    const { run } = start()
     for (const value of ["", "x", "1.5", "01", "+1", "-0", "1e3", "1\n", "9007199254740992", "1".repeat(200_000)]) {
       run(set("n", value))
       assert.include(run(Effect.flip(Counter.increment("n"))).message, '"n" is not a safe integer')
@@ -67,7 +65,7 @@ describe.each([["in the store", ownFeatures], ["with an older member", older]])(
 
   // fails-with: sum-hides-an-overflow, overflow-fails-a-whole-sum
   it("refuses only the calls that overflow", () => {
-    const { run } = start(features)
+    const { run } = start()
     run(set("n", `${most - 2}`))
     assert.deepStrictEqual(run(addAtOnce([{}, {}, {}])), [most - 1, most, "InvalidRequest"])
     assert.deepStrictEqual(run(addAtOnce([{}, { by: -1 }])), ["InvalidRequest", most - 1])
@@ -123,36 +121,5 @@ describe("an increment", () => {
     cluster.crash(leader)
     assert.deepStrictEqual(add(options), first)
     assert.strictEqual(add().value, 11)
-  })
-
-  // fails-with: increment-ignores-older-members
-  it.each([older, baseline])("enters the log only after an upgrade from the features %i", (features) => {
-    const { add, cluster, follower, kv, run } = start(features)
-    const keyed = Counter.increment("n", { idempotencyKey: { ...run(kv.openSession()), sequence: 1 } })
-    const tryBoth =
-      () => [tagOf(cluster.exit(follower, kv.txn({ then: [Op.increment("n")] }))), tagOf(cluster.exit(follower, keyed))]
-    assert.deepStrictEqual([add().value, add().value, ...tryBoth()], [1, 2, "InvalidRequest", "InvalidRequest"])
-    cluster.network.announced = ownFeatures
-    cluster.run(5000)
-    assert.deepStrictEqual([...tryBoth(), add().value], ["success", "success", 5])
-  })
-
-  it("uses modify after the refusals of released servers, and after no other error", () => {
-    const { cluster, follower, kv } = start()
-    const errors = [
-      ...[
-        "no such route",
-        "Idempotency-Key is for writes under /v1/kv and /key",
-        'not a transaction: Expected no excess property at ["then"][0]["set"]["increment"]',
-        'then[0]: the operation set has the unknown option "increment"',
-        'the key "no such route" is not within a prefix of web'
-      ].map((message) => new InvalidRequest({ message })),
-      new OutcomeUnknown({ message: "no such route" })
-    ]
-    const calls = errors.map((error) =>
-      Effect.provideService(Counter.increment("n"), DistKv, { ...kv, txn: () => Effect.fail(error) })
-    )
-    const tags = calls.map((call) => tagOf(cluster.exit(follower, call)))
-    assert.deepStrictEqual(tags, ["success", "success", "success", "success", "InvalidRequest", "OutcomeUnknown"])
   })
 })

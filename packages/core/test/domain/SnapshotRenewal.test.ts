@@ -2,7 +2,7 @@ import { membership as sample } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import type { ClusterId } from "../../src/domain/Identity.ts"
-import { emptyMembership, type Membership } from "../../src/domain/Membership.ts"
+import { emptyMembership, levelOf, type Membership } from "../../src/domain/Membership.ts"
 import { chooseFirstRevision } from "../../src/domain/order/FirstRevision.ts"
 import type { LogIndex, Revision, Term } from "../../src/domain/Position.ts"
 import { MalformedSnapshot, type SnapshotHeader } from "../../src/domain/Snapshot.ts"
@@ -163,18 +163,10 @@ describe("the first revision of a cluster that is restored from a backup of 0.3.
   })
 })
 
-it("a new cluster has the feature level unless its data comes from an unfinished upgrade (I140)", () => {
-  const older = { ...sample, features: ownFeatures & ~feature.level }
-  const features = [older, current, emptyMembership].map((from) =>
-    restore(headerAt(7, from), today, 0).membership.features
-  )
-  assert.deepStrictEqual(features, [older.features, ownFeatures, ownFeatures])
-})
-
-it("a new cluster has the level of its data, which is neither raised nor lowered (I140)", () => {
-  const founded = { ...current, level: 2 }
-  const into = { clusterId, membership: founded, nowMs: today, chance: 0 }
-  const sources = [{ ...sample, features: ownFeatures & ~feature.level }, current, founded, { ...current, level: 3 }]
-  const renewed = [...sources, emptyMembership].map((from) => renewedHeader(headerAt(7, from), into).membership)
-  assert.deepStrictEqual(renewed.map(({ level }) => level), [undefined, undefined, 2, 3, 2])
+it("a new cluster has the level of its data, and at least the lowest supported one (I140)", () => {
+  const into = { clusterId, membership: { ...current, level: 6 }, nowMs: today, chance: 0 }
+  const unleveled = { ...sample, features: ownFeatures & ~feature.level }
+  const sources = [unleveled, ...[4, 5, 6, 7].map((level) => ({ ...current, level })), emptyMembership]
+  const renewed = sources.map((from) => renewedHeader(headerAt(7, from), into).membership)
+  assert.deepStrictEqual(renewed.map(levelOf), [5, 5, 5, 6, 7, 6])
 })

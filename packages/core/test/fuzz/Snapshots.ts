@@ -7,7 +7,7 @@ import { Effect } from "effect"
 import { crc32 } from "node:zlib"
 import { isStorageFailed } from "../../src/DistKvError.ts"
 import type { Key } from "../../src/domain/Entry.ts"
-import { baseline } from "../../src/domain/Features.ts"
+import { feature } from "../../src/domain/Features.ts"
 import { chunkHeaderBytes, chunkKind, MalformedSnapshot, trailerBytes } from "../../src/domain/Snapshot.ts"
 import { SnapshotReader } from "../../src/formats/SnapshotReader.ts"
 import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
@@ -66,7 +66,7 @@ const save = (machine: Machine): Uint8Array => {
 }
 
 export const listSeeds = (): ReadonlyArray<Uint8Array> => {
-  const [old, machine] = [makeMachine(baseline), makeMachine()]
+  const [old, machine] = [makeMachine(feature.past - 1), makeMachine()]
   for (const value of [1, 2]) old.apply({ _tag: "Txn", puts: [{ key: "a" as Key, value: Uint8Array.of(value) }] })
   const stages = listStory().map((command, i) => {
     machine.apply(command, i < 4 ? {} : { session: 2, sequence: i })

@@ -1,9 +1,9 @@
 /** The life of an index in a simulated cluster: declarations, the filling, drops, upgrades and tokens. */
 import { SimCluster } from "@distkv/simulator"
-import { atLevel, finishUpgrade, sampleToken, setLevel } from "@distkv/simulator/internal"
+import { sampleToken } from "@distkv/simulator/internal"
 import { followersOf, leaderOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Logger, Option, Schema } from "effect"
+import { Effect, Logger, Schema } from "effect"
 import { findIndexStatuses } from "../../src/domain/indexes/IndexRequest.ts"
 import { Collection, DistKv, DistKvLayer, Op, Transaction, type Txn } from "../../src/index.ts"
 import { accessOf } from "../../src/service/access/Access.ts"
@@ -57,23 +57,6 @@ describe("a declaration", () => {
     assert.match(cluster.call(follower, failure(users.set("a", { mail: "a" }))), /^(NoLeader|DeadlineExceeded)/)
     cluster.world.after(20_000, () => cluster.heal())
     cluster.call(follower, users.index.byMail.ready())
-  })
-
-  it("fails at once until the upgrade is finished, while other calls work", () => {
-    const cluster = SimCluster.make({ ...atLevel(4) })
-    const leader = leaderOf(cluster)
-    const [users, plain] = cluster.call(leader, Effect.all([makeUsers, makePlain]))
-    const began = cluster.now
-    for (const call of [users.set("a", { mail: "a" }), users.index.byMail.ready(), plain.index.byMail.list()]) {
-      assert.match(cluster.call(leader, failure(call)), /^InvalidRequest: indexes need .*distkv upgrade --finish/)
-    }
-    assert.isBelow(cluster.now - began, 100)
-    cluster.fork(leader, Effect.ignore(users.set("a", { mail: "a" })))
-    assert.isFalse(cluster.call(leader, users.delete("a")).deleted)
-    cluster.call(leader, Effect.andThen(plain.set("b", { mail: "b" }), users.get("b")))
-    setLevel(cluster, 5)
-    cluster.call(leader, finishUpgrade)
-    assert.isTrue(Option.isSome(cluster.call(leader, users.index.byMail.get(["b"]))))
   })
 })
 

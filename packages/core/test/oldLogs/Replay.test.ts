@@ -17,7 +17,7 @@ import { applyInParts, clusterId, Machine } from "../store/Machine.ts"
 const value = Buffer.from("v")
 
 const configure = (features: number, level: number): Command => {
-  const { level: _, ...membership } = membershipOf(["n1"], features)
+  const { level: _, ...membership } = membershipOf(["n1"], { features: features })
   return { _tag: "Configure", membership: { ...membership, ...level > 1 && { level } } }
 }
 

@@ -1,5 +1,5 @@
-/** Members with `voter: false` (I228 to I230). A replica at level 2 gets only the reports that 0.6.0 can read. */
-import { clustersOf, ReplicaWorld, setLevel, simulateNonVoters, T } from "@distkv/simulator/internal"
+/** Members with `voter: false` (I228 to I230). */
+import { clustersOf, ReplicaWorld, simulateNonVoters, T } from "@distkv/simulator/internal"
 import { Effect } from "effect"
 import { assert, describe, it } from "vitest"
 import type { SettingsInput } from "../../src/DistKvSettings.ts"
@@ -10,7 +10,6 @@ const three = ["r1", "r2", "r3"]
 
 const startJob = (replicas: ReplicaWorld): string => {
   const job = replicas.create(undefined, { voter: false })
-  setLevel(replicas, 5, [job.id])
   job.start()
   return job.id
 }
@@ -27,10 +26,9 @@ const awaitStanding = (replicas: ReplicaWorld, id: string, standing: string | un
     ms
   )
 
-describe.for([2, 5])("under leaders of level %i, a member with voter: false", (level) => {
+describe("beside running voters, a member with voter: false", () => {
   const startCluster = (count = 3): ReplicaWorld => {
     const replicas = new ReplicaWorld({ omitsExpect: true })
-    setLevel(replicas, level)
     replicas.add(count)
     replicas.awaitWhole()
     return replicas
@@ -83,9 +81,7 @@ describe.for([2, 5])("under leaders of level %i, a member with voter: false", (l
     replicas.node("r1").crash()
     replicas.startWithVoter("r1", true)
     awaitReady(replicas, "r1")
-    if (level === 2) assert.include(waitingOf(replicas, "r1"), "once the leader runs this version")
-    else assert.include(replicas.voters, "r1")
-    setLevel(replicas, 5)
+    assert.include(replicas.voters, "r1")
     replicas.awaitWhole()
     replicas.run(4 * T)
     replicas.call("r2", (kv) => kv.members.demote("r1"))
@@ -107,7 +103,6 @@ describe.for([2, 5])("under leaders of level %i, a member with voter: false", (l
     if (ending === "close") replicas.close(demoted)
     else replicas.node(demoted).crash()
     replicas.run(4 * T)
-    setLevel(replicas, 5)
     replicas.startWithVoter(demoted, true)
     awaitReady(replicas, demoted)
     replicas.run(5 * T)
@@ -119,8 +114,7 @@ describe.for([2, 5])("under leaders of level %i, a member with voter: false", (l
     const job = awaitReady(replicas, startJob(replicas))
     replicas.run(T)
     const promote = () => replicas.call("r1", (kv) => kv.members.promote(job, { force: true }))
-    if (level === 2) promote()
-    else assert.throws(promote, "runs with voter: false")
+    assert.throws(promote, "runs with voter: false")
     awaitStanding(replicas, job, "learner")
     replicas.awaitWhole()
   })

@@ -1,5 +1,5 @@
 /** Two of three voters go back to older copies of their disks, and only the third has the newer writes (I260). */
-import { ReplicaWorld, setLevel, type SimNode, T } from "@distkv/simulator/internal"
+import { ReplicaWorld, type SimNode, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect } from "effect"
 import { remains } from "../../src/node/Offline.ts"
@@ -12,7 +12,6 @@ interface Fork {
   readonly lost: number
   /** The writes that the others take afterwards. */
   readonly later: number
-  readonly level?: number
 }
 
 const write = (replicas: ReplicaWorld, key: string, count: number): void => {
@@ -21,12 +20,11 @@ const write = (replicas: ReplicaWorld, key: string, count: number): void => {
 }
 
 /** The intact node is down, and the others serve without the lost writes. */
-const fork = ({ later, level = 5, lost }: Fork) => {
+const fork = ({ later, lost }: Fork) => {
   const replicas = new ReplicaWorld({
     checksRaft: false,
     settings: { limits: { logEntries: 20 }, checkpointInterval: T }
   })
-  setLevel(replicas, level)
   replicas.add(3)
   replicas.awaitWhole()
   const intact = replicas.node(followerOf(replicas))
@@ -65,22 +63,15 @@ const expectStop = (options: Fork): void => {
 }
 
 describe("the intact node stops, and keeps its data,", () => {
-  it.each([4, 5])("for other entries in its log, at level %i", (level) => expectStop({ lost: 5, later: 1, level }))
+  it("for other entries in its log", () => expectStop({ lost: 5, later: 1 }))
 
   // fails-with: trusts-entries-below-its-base
-  it.each([4, 5])("for other entries below its log, at level %i", (level) => expectStop({ lost: 100, later: 1, level }))
+  it("for other entries below its log", () => expectStop({ lost: 100, later: 1 }))
 
-  it.each([4, 5])("for a snapshot that ends before its log, at level %i", (level) => {
-    expectStop({ lost: 200, later: 100, level })
+  it("for a snapshot that ends before its log", () => {
+    expectStop({ lost: 200, later: 100 })
   })
 
   // fails-with: snapshot-names-no-terms, ignores-the-terms-of-a-snapshot
   it.each([5, 100])("for a snapshot that ends after its %i newer writes", (lost) => expectStop({ lost, later: 200 }))
-})
-
-it("before the upgrade to level 5 is finished, a longer snapshot proves nothing, and is installed", () => {
-  const { intact, replicas } = fork({ lost: 5, later: 200, level: 4 })
-  intact.start()
-  replicas.until("its readiness", () => replicas.isReady(intact.id), 15 * T)
-  assert.isNotNull(replicas.call(intact.id, (kv) => kv.get("later/199")))
 })

@@ -1,5 +1,5 @@
 /** A replica's event loop is blocked while a voter closes whose vote must go (I146). */
-import { ClosedLinks, type ReplicaWorld, type ReplicaWorldOptions, T } from "@distkv/simulator/internal"
+import { type ReplicaWorld, type ReplicaWorldOptions, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { followerOf, sparesOf, wholeCluster } from "./worlds.ts"
 
@@ -149,7 +149,7 @@ it.each([["has just ended", "crash", 0], ["has long been silent", "pause", 20 * 
     const replicas = start(4)
     replicas.network.answersForDead = false
     replicas.run(3 * T)
-    ClosedLinks.of(replicas).killShare = 1
+    replicas.network.closedLinks.killShare = 1
     replicas.node(sparesOf(replicas)[0]!)[fault]()
     replicas.run(agoMs)
     const began = replicas.now

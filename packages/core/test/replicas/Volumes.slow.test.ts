@@ -2,7 +2,6 @@
 import { clustersOf, ReplicaWorld, type ReplicaWorldOptions, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Context } from "effect"
-import { feature } from "../../src/domain/Features.ts"
 import { voterIds } from "../../src/domain/Membership.ts"
 import { mustShrink } from "../../src/raft/rules/Shrinking.ts"
 import { KeepsVotes } from "../../src/replicas/ReplicaSettings.ts"
@@ -84,21 +83,6 @@ describe("a voter that closes", () => {
     replicas.run(T)
     assert.isFalse(replicas.all.some(({ isRunning }) => isRunning))
     assert.deepStrictEqual(countVoters(replicas), [3, 3, 3], "I145")
-  })
-
-  it.each(["closes", "stays"])("leaves a quorum if the one that %s runs version 0.4.0", (who) => {
-    const replicas = new ReplicaWorld({ omitsExpect: true })
-    const old = replicas.create(undefined, { start: { peers: ["kv:7000"], expect: 3 } })
-    replicas.network.lacking.set(old.id, feature.level)
-    old.start()
-    replicas.add(2)
-    replicas.awaitWhole()
-    const [closes, stays] = who === "closes" ? ["r1", "r2"] as const : ["r2", "r1"] as const
-    replicas.close("r3")
-    replicas.close(closes)
-    assert.isTrue(writes(replicas, stays), "I146")
-    start(replicas, closes, "r3")
-    replicas.awaitWhole()
   })
 })
 

@@ -4,7 +4,6 @@ import { defaultTiming, followersOf, get, joinAsLearner, leaderOf, record, set }
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
-import { feature } from "../../src/domain/Features.ts"
 import { maxDeferredBytes, minWaitMs } from "../../src/raft/rules/Deferral.ts"
 
 type Call = Effect.Effect<unknown, unknown, DistKv>
@@ -89,13 +88,6 @@ describe("a leader", () => {
     const { countAppends } = startCluster()
     assert.isAtLeast(countAppends(set("k", "v".repeat(maxDeferredBytes)), 20)[1]!.appends, 20)
   })
-
-  it("defers nothing for followers of 0.4.0, which report no watched ranges", () => {
-    const { cluster, countAppends } = startCluster()
-    for (const id of followersOf(cluster)) cluster.network.lacking.set(cluster.node(id).id, feature.level)
-    cluster.run(1000)
-    assert.isAtLeast(countAppends(write, 20)[1]!.appends, 20)
-  })
 })
 
 describe.each(["slow voter", "learner"])("a %s, which no quorum needs,", (kind) => {
@@ -152,14 +144,6 @@ describe.each(["slow voter", "learner"])("a %s, which no quorum needs,", (kind) 
     expectPrompt("w5", seen)
     assert.isAtMost(countAppends(write, 20).find((one) => one.id === id)!.appends, 2)
     expectPrompt("a", watch("a"))
-  })
-
-  // fails-with: tells-watches-late
-  it("hears at once of a watched key if it runs 0.4.0", () => {
-    const { cluster, expectPrompt, id, watch } = start()
-    cluster.network.lacking.set(cluster.node(id).id, feature.level)
-    cluster.run(1000)
-    expectPrompt("w", watch("w"))
   })
 
   // fails-with: no-reply-without-a-session, one-copy-finds-its-entry

@@ -12,7 +12,7 @@ it("the level rises only when no older member is left", () => {
     const plan = drawPlan(seed, { nodes: 3, faultMs: 6000 })
     const { happenings, timeline, violation } = simulatePlan({
       ...plan,
-      features: seed % 2 === 0 ? ownFeatures : plan.features,
+      stored: [undefined, { features: ownFeatures, level: 4 }][seed % 2],
       hasCalm: false,
       clientsPerNode: 1,
       pace: { ...plan.pace, quietMs: 0, stormEventMs: plan.electionTimeoutMs },

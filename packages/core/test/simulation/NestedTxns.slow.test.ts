@@ -2,16 +2,14 @@
 import { isFull, listSeeds } from "@distkv/harness"
 import { SimCluster } from "@distkv/simulator"
 import { drawPlan, simulatePlan } from "@distkv/simulator/internal"
-import { followersOf, leaderOf, record, set, tagOf } from "@distkv/simulator/internal/calls"
+import { followersOf, leaderOf, record, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
-import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import { findNodeCalls } from "../../src/service/backend/NodeCalls.ts"
 import { Guard, Op } from "../../src/Txn.ts"
 
 const seeds = listSeeds(isFull ? 30 : 2)
-const older = ownFeatures & ~feature.nestedTxns
 
 const create = DistKv.use((kv) =>
   Effect.map(
@@ -24,12 +22,9 @@ const create = DistKv.use((kv) =>
 )
 
 describe("a nested txn", () => {
-  it("enters the log only once all members know it", () => {
-    const cluster = SimCluster.make({ nodes: 3, features: older })
+  it("takes the branch that its guards choose", () => {
+    const cluster = SimCluster.make({ nodes: 3 })
     const leader = leaderOf(cluster)
-    assert.strictEqual(tagOf(cluster.exit(leader, create)), "InvalidRequest")
-    cluster.network.announced = ownFeatures
-    cluster.run(5000)
     assert.deepStrictEqual(cluster.call(leader, create), [0, 1, { created: true }])
     assert.deepStrictEqual(cluster.call(leader, create), [0, 2])
   })
@@ -54,25 +49,19 @@ describe("a nested txn", () => {
     ])
   })
 
-  it.each([["this version", ownFeatures], ["older members", older]])(
-    "keeps I131 under faults, from %s",
-    (_, features) => {
-      let calls = 0
-      for (const seed of seeds) {
-        const plan = drawPlan(seed + (features === older ? 1000 : 0), { nodes: 3, faultMs: 6000 })
-        const { happenings, timeline, violation } = simulatePlan({
-          ...plan,
-          features,
-          begin: "founded",
-          hasCalm: false,
-          classes: new Set([...plan.classes, "upgrade"]),
-          workload: { ...plan.workload, nested: true, thinkMs: 200 }
-        })
-        assert.isNull(violation, `seed ${seed}: ${JSON.stringify(violation)}\n${timeline}`)
-        calls += happenings[features === older ? "nested txn refused" : "nested txn answered"] ?? 0
-      }
-      assert.isAbove(calls, 20)
-    },
-    900_000
-  )
+  it("keeps I131 under faults", () => {
+    let calls = 0
+    for (const seed of seeds) {
+      const plan = drawPlan(seed, { nodes: 3, faultMs: 6000 })
+      const { happenings, timeline, violation } = simulatePlan({
+        ...plan,
+        begin: "founded",
+        hasCalm: false,
+        workload: { ...plan.workload, nested: true, thinkMs: 200 }
+      })
+      assert.isNull(violation, `seed ${seed}: ${JSON.stringify(violation)}\n${timeline}`)
+      calls += happenings["nested txn answered"] ?? 0
+    }
+    assert.isAbove(calls, 20)
+  }, 900_000)
 })

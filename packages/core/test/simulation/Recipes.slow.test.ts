@@ -3,14 +3,13 @@ import { SimCluster } from "@distkv/simulator"
 import { followersOf, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Schema, Scope, Stream } from "effect"
-import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import { DistKv, OutcomeUnknown, type ServiceError } from "../../src/index.ts"
 import { accessOf, restrict, withRecipes } from "../../src/internal.ts"
 
 type Kv = DistKv["Service"]
 
-const started = (features = ownFeatures) => {
-  const cluster = SimCluster.make({ nodes: 3, features, settings: { electionTimeout: 300, heartbeat: 60 } })
+const started = () => {
+  const cluster = SimCluster.make({ nodes: 3, settings: { electionTimeout: 300, heartbeat: 60 } })
   const leader = leaderOf(cluster)
   const [follower] = followersOf(cluster)
   cluster.run(1000)
@@ -76,16 +75,14 @@ describe("a lock", () => {
     assert.deepStrictEqual([cluster.view.committed.length - before, counts], [2, { lists: 2, changes: 0, writes: 2 }])
   })
 
-  it("costs three commits in a cluster with an older member, or with a ttl below the minimum", () => {
-    for (const [features, ttl, inForce] of [[ownFeatures & ~feature.txnGrants, 3000, 3000], [ownFeatures, 100, 450]]) {
-      const { atLeader, cluster, leader } = started(features)
-      const before = cluster.view.committed.length
-      assert.strictEqual(
-        cluster.call(leader, atLeader.withLock("a", { ttl })((_, lock) => Effect.succeed(lock.ttl))),
-        inForce
-      )
-      assert.strictEqual(cluster.view.committed.length - before, 3)
-    }
+  it("costs three commits with a ttl below the minimum", () => {
+    const { atLeader, cluster, leader } = started()
+    const before = cluster.view.committed.length
+    assert.strictEqual(
+      cluster.call(leader, atLeader.withLock("a", { ttl: 100 })((_, lock) => Effect.succeed(lock.ttl))),
+      450
+    )
+    assert.strictEqual(cluster.view.committed.length - before, 3)
   })
 
   it("passes among 64 waiters of one process with two commits each, and only the first one reads", () => {

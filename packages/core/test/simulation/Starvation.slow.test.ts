@@ -1,6 +1,5 @@
 /** Nodes that are short of CPU time: they run for moments, between pauses that grow with the overload. */
 import { SimCluster } from "@distkv/simulator"
-import { SilentLinks } from "@distkv/simulator/internal"
 import { defaultTiming, followersOf, leaderOf, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { LeaderLoad } from "../../src/raft/rules/LeaderLoad.ts"
@@ -69,7 +68,7 @@ describe("nodes that are short of CPU time", () => {
   it.each([20, 200])("lose it if the calls of %i callers only pile up during their stalls", (callers) => {
     const { cluster, leader } = start()
     // Otherwise the first stall would cause an election.
-    SilentLinks.of(cluster).isReported = false
+    cluster.network.silentLinks.isReported = false
     cluster.run(10_000)
     for (let stalls = 0; stalls < 15 && cluster.leader() === leader; stalls++) {
       for (let i = 0; i < callers; i++) cluster.fork(leader, set("k", "v"))

@@ -6,7 +6,6 @@ import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
 import { InvalidRequest } from "../../src/DistKvError.ts"
-import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import { type Access, accessOf } from "../../src/service/access/Access.ts"
 import type { Need } from "../../src/service/access/KnownTokens.ts"
 import { restrict } from "../../src/service/access/Restricted.ts"
@@ -79,11 +78,6 @@ describe("a token", () => {
     for (const id of cluster.ids) cluster.crash(id)
     cluster.restart(follower)
     for (const need of [stale, "status"] as const) assert.strictEqual(cluster.call(follower, decide(need)), "accepted")
-  })
-
-  it("is not created before all members know tokens", () => {
-    const cluster = SimCluster.make({ features: ownFeatures & ~feature.tokens })
-    assert.include(cluster.call(leaderOf(cluster), Effect.flip(create)).message, "must be upgraded first")
   })
 
   it("may ask for the outcome of its own lost write, but of no other in the member's session", () => {

@@ -3,7 +3,6 @@ import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect, Option, Tracer } from "effect"
 import { inspect } from "node:util"
 import { DistKv } from "../../src/DistKv.ts"
-import { feature, ownFeatures } from "../../src/domain/Features.ts"
 
 const set = Effect.flatMap(DistKv, (kv) => kv.set("secret-key", "secret-value", { ifRevision: 0 }))
 
@@ -59,13 +58,6 @@ describe("traces", () => {
     logDevice.resume()
     cluster.run(200)
     assert.include(tree(), `  distkv.log ${leader} ok`)
-  })
-
-  it("stay on the follower while a member does not know the feature", () => {
-    const { follower, run, tree } = traced({ features: ownFeatures & ~feature.traces })
-    run(follower, set)
-    assert.include(tree(), `  distkv.forward ${follower} ok`)
-    assert.notInclude(tree().join(), "distkv.propose")
   })
 
   it("need a tracer only in the calling fiber", () => {

@@ -4,7 +4,6 @@ import { followersOf, get, leaderOf, record, sentBy, set, tagOf } from "@distkv/
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
 import { DistKv } from "../../src/DistKv.ts"
-import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import type { LeaseId } from "../../src/domain/Lease.ts"
 import { Guard, Op } from "../../src/Txn.ts"
 
@@ -46,27 +45,10 @@ describe("a txn", () => {
     assert.deepStrictEqual(call.pollUnsafe(), Exit.succeed("2"))
   })
 
-  it("waits until all members know transactions, unless it only reads", () => {
-    const cluster = SimCluster.make({ nodes: 3, features: ownFeatures & ~feature.txn })
-    const leader = leaderOf(cluster)
-    cluster.call(leader, set("a", "1"))
-    const write = DistKv.use((kv) => kv.txn({ then: [Op.set("a", "2")] }, { timeout: 1000 }))
-    assert.strictEqual(tagOf(cluster.exit(leader, write)), "DeadlineExceeded")
-    const read = DistKv.use((kv) => kv.txn({ if: [Guard.present("a")], then: [Op.get("a")] }))
-    assert.isTrue(cluster.call(leader, read).succeeded)
-    const waiting = cluster.fork(leader, write)
-    cluster.run(100)
-    cluster.network.announced = ownFeatures
-    cluster.until("the answer", () => waiting.pollUnsafe() !== undefined)
-    assert.strictEqual(tagOf(waiting.pollUnsafe()!), "success")
-  })
-
-  it("attaches keys once all members know leases, and tells every node which lease is missing", () => {
-    const cluster = SimCluster.make({ nodes: 3, features: ownFeatures & ~feature.leases })
+  it("attaches keys, and tells every node which lease is missing", () => {
+    const cluster = SimCluster.make({ nodes: 3 })
     const leader = leaderOf(cluster)
     const attach = DistKv.use((kv) => kv.txn({ then: [Op.set("a", "1", { ttl: "1 hour" })] }, { timeout: 1000 }))
-    assert.strictEqual(tagOf(cluster.exit(leader, attach)), "DeadlineExceeded")
-    cluster.network.announced = ownFeatures
     for (const id of [leader, ...followersOf(cluster)]) {
       assert.strictEqual(tagOf(cluster.exit(id, attach)), "success")
       const missing = DistKv.use((kv) =>
@@ -78,8 +60,8 @@ describe("a txn", () => {
   })
 
   /** Sends a txn whose first read names the revision that another write reaches between its check and its entry. */
-  const overtaken = (features: number) => {
-    const cluster = SimCluster.make({ nodes: 3, features })
+  const overtaken = () => {
+    const cluster = SimCluster.make({ nodes: 3 })
     const leader = leaderOf(cluster)
     const [follower] = followersOf(cluster)
     const { revision } = cluster.call(follower, set("large", "x".repeat(1024 * 1024)))
@@ -97,27 +79,9 @@ describe("a txn", () => {
   }
 
   it("is refused if a revision that it reads is reached only after its reads were measured", () => {
-    const { done, error, revision } = overtaken(ownFeatures)
+    const { done, error, revision } = overtaken()
     assert.deepStrictEqual([error._tag, done], ["InvalidRequest", "KeyNotFound"])
     assert.include(error.message, `revision ${revision + 1} is in the future`)
-  })
-
-  it("beyond its limits is executed like an older member does, but its responses are not read", () => {
-    const { done, error } = overtaken(ownFeatures & ~feature.measuredTxns)
-    assert.deepStrictEqual([error._tag, done], ["OutcomeUnknown", "success"])
-    assert.include(error.message, "they are too large")
-  })
-
-  it("is checked before it is proposed until all members count its reads of the past", () => {
-    const cluster = SimCluster.make({ nodes: 3, features: ownFeatures & ~feature.measuredTxns })
-    const leader = leaderOf(cluster)
-    const { revision } = cluster.call(leader, set("large", "x".repeat(1024 * 1024)))
-    const reading = (length: number) =>
-      DistKv.use((kv) =>
-        kv.txn({ then: [Op.set("a", ""), ...Array.from({ length }, () => Op.get("large", { atRevision: revision }))] })
-      )
-    assert.strictEqual(tagOf(cluster.exit(leader, reading(16))), "InvalidRequest")
-    assert.strictEqual(cluster.call(leader, reading(15)).revision, revision + 1)
   })
 
   // fails-with: executed-txn-says-session-expired

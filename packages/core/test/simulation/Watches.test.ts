@@ -1,11 +1,9 @@
 /** Watches on followers: when they get changes, and what they say without a leader. */
 import { SimCluster } from "@distkv/simulator"
-import { drawPlan, History, runWatcher } from "@distkv/simulator/internal"
 import { followersOf, leaderOf, record, sentBy, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
-import { Context, Effect, Stream } from "effect"
+import { Effect, Stream } from "effect"
 import { DistKv, type WatchMessage, type WatchOptions, type WatchRange } from "../../src/DistKv.ts"
-import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import { Guard, Op } from "../../src/Txn.ts"
 
 const electionTimeout = 1000
@@ -108,54 +106,5 @@ describe("a watch on a follower", () => {
     cluster.until("the last change", () => seen.at(-1)?.message.revision === revisions.at(-1))
     const changes = seen.slice(before).filter(({ message }) => message._tag === "Changes")
     assert.deepStrictEqual(changes.map(({ message }): number => message.revision), revisions)
-  })
-})
-
-describe("after a member was lost in an upgrade, before the cluster began to keep replaced entries", () => {
-  const loseMember = () => {
-    const cluster = SimCluster.make({ nodes: 3, features: ownFeatures & ~feature.past })
-    const leader = leaderOf(cluster)
-    const [lost] = followersOf(cluster)
-    cluster.crash(lost)
-    cluster.run(electionTimeout)
-    cluster.network.announced = ownFeatures
-    return { cluster, leader, lost }
-  }
-
-  it("a watch that asks for them names that member, and begins once it is removed", () => {
-    const { cluster, leader, lost } = loseMember()
-    const begin = DistKv.use((kv) => Stream.runHead(kv.watch({ all: true }, { previous: true })))
-    const error = cluster.call(leader, Effect.flip(begin))
-    assert.strictEqual(error._tag, "DeadlineExceeded")
-    assert.include(error.message, `${lost} cannot be reached`)
-    cluster.call(leader, DistKv.use((kv) => kv.members.remove(lost)))
-    assert.nestedPropertyVal(cluster.call(leader, begin), "value._tag", "Started")
-  })
-
-  it("the simulated watcher continues without them, and owes no changes until then", () => {
-    const { cluster, leader } = loseMember()
-    const { revision } = cluster.call(leader, set("k", "v"))
-    const history = new History()
-    const place: History["watches"]["all"][number] = { prefix: "k", previous: true, next: revision, at: null }
-    history.watches.all.push(place)
-    const { host, id, runs, services } = cluster.node(leader)
-    assert(host !== null && services !== null)
-    const client = {
-      node: id,
-      run: runs,
-      host,
-      kv: Context.get(services, DistKv),
-      history,
-      random: cluster.world.random.fork("watcher"),
-      workload: drawPlan(1).workload,
-      pace: () => ({ thinkMs: 100, isPatient: true }),
-      nextSerial: () => 0
-    }
-    cluster.fork(leader, runWatcher(client, cluster.view.applied))
-    cluster.run(4900)
-    assert.deepStrictEqual([place.next, place.mayStillBegin?.()], [revision, true])
-    cluster.until("the change is delivered", () => place.next! > revision, 30_000)
-    assert.isFalse(place.mayStillBegin?.())
-    assert.isFalse(place.previous)
   })
 })

@@ -279,7 +279,7 @@ describe("a forwarded record", () => {
   })
 })
 
-it.each([128, 129, 256, 1000])("the record of a txn holds %i operations, and tells their number (I251)", (count) => {
+it.each([128, 129, 256, 1000])("the record of a txn holds %i operations, and tells their number", (count) => {
   const sets = Array.from({ length: count }, (_, i) => set(`${i}`))
   const puts = sets.map(({ key, value }) => ({ key, value }))
   for (const command of [txn([], sets), { _tag: "Txn", puts } as const]) {

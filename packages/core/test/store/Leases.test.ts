@@ -6,7 +6,7 @@ import { feature, ownFeatures } from "../../src/domain/Features.ts"
 import { type LeaseId, maxLeaseKeys } from "../../src/domain/Lease.ts"
 import { emptyMembership } from "../../src/domain/Membership.ts"
 import type { LogIndex, Revision, Term } from "../../src/domain/Position.ts"
-import { entryOf, missingFeature } from "../../src/store/Commands.ts"
+import { entryOf } from "../../src/store/Commands.ts"
 import { clockGrainMs } from "../../src/store/tables/Attachment.ts"
 import { Machine } from "./Machine.ts"
 
@@ -177,7 +177,7 @@ describe("times to live", () => {
     assert.deepStrictEqual(ttlsIn(store), expected, "from the store")
   })
 
-  it("are not stored in entries while a member could not read them there", () => {
+  it("are not stored in entries by a log from before that rule", () => {
     const store = new Store(ownFeatures & ~feature.entryTtls)
     store.set("a", { ttl: 1000 })
     assert.notProperty(store.inner.get("a" as Key), "ttl")
@@ -237,9 +237,5 @@ describe("other members", () => {
     const source = new Store()
     source.advance(5000)
     assert.strictEqual(Machine.of(source).inner.leases.clock.ms, 5000)
-  })
-
-  it("must all know leases before one is granted", () => {
-    assert.strictEqual(missingFeature(grant, { ...emptyMembership, features: ownFeatures & ~feature.leases }), "leases")
   })
 })

@@ -24,7 +24,7 @@ type Step = typeof Step.Type
 
 const configure = (features = ownFeatures): Command => ({
   _tag: "Configure",
-  membership: membershipOf(["n1"], features)
+  membership: membershipOf(["n1"], { features })
 })
 
 const put = (name: string, value: string): Command => ({

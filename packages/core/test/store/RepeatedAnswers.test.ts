@@ -33,7 +33,7 @@ const compact = (machine: Machine): void => void machine.apply({ _tag: "Compact"
 
 /** Sets the key, cuts its event, executes the write in a session, and changes the key again. */
 const written = (write: Command, features = ownFeatures, machine = new Machine()) => {
-  machine.apply({ _tag: "Configure", membership: membershipOf(["n1"], features) })
+  machine.apply({ _tag: "Configure", membership: membershipOf(["n1"], { features }) })
   const place = { session: machine.openSession(), sequence: 1 }
   machine.apply(put("old"))
   compact(machine)
@@ -53,7 +53,7 @@ describe.each(Object.entries(writes))("a copy of %s", (_, write) => {
     assert.deepInclude(again(), { _tag: "SessionExpired" })
   })
 
-  it("has expired until all members read the past for it", () => {
+  it("has expired in a log from before answers from the past", () => {
     assert.deepInclude(written(write, ownFeatures & ~feature.pastAnswers).again(), { _tag: "SessionExpired" })
   })
 

@@ -10,7 +10,7 @@ import { Machine } from "./Machine.ts"
 
 const founded = (features = ownFeatures): Machine => {
   const machine = new Machine()
-  machine.apply({ _tag: "Configure", membership: membershipOf(["n1"], features) })
+  machine.apply({ _tag: "Configure", membership: membershipOf(["n1"], { features }) })
   return machine
 }
 
@@ -60,7 +60,7 @@ describe("a credential that opens many sessions", () => {
     assert.deepStrictEqual(stillOpen(machine, [...kept!, ...revoked!]), kept)
   })
 
-  it("ends the least recently used one of all until all members share them", () => {
+  it("ends the least recently used one of all in a log from before their shares", () => {
     const machine = founded(ownFeatures & ~feature.sessionShares)
     const few = open(machine, "few", 2)
     open(machine, "many", clientSessions - 1)

@@ -4,12 +4,11 @@ import { SequentialStore } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import type { Command, CommandOf, Outcome } from "../../src/domain/Command.ts"
 import type { Key } from "../../src/domain/Entry.ts"
-import { feature } from "../../src/domain/Features.ts"
 import { type LeaseId, maxLeaseKeys } from "../../src/domain/Lease.ts"
 import { emptyMembership } from "../../src/domain/Membership.ts"
 import type { Term } from "../../src/domain/Position.ts"
 import type { TxnOperation, TxnOperationOf } from "../../src/domain/Txn.ts"
-import { encodeCommand, missingFeature, needsClock } from "../../src/store/Commands.ts"
+import { encodeCommand, needsClock } from "../../src/store/Commands.ts"
 import { applyInParts, Machine } from "./Machine.ts"
 
 type SetOptions = Partial<TxnOperationOf<"Set">>
@@ -114,22 +113,18 @@ describe("a txn that attaches keys", () => {
     assert.strictEqual(machine.inner.ends.countOf(lease(5)), maxLeaseKeys)
   })
 
-  it("needs the store's clock for times, and members that know leases", () => {
-    const members = (features: number) => ({ ...emptyMembership, features })
-    const options: ReadonlyArray<readonly [options: SetOptions, isTimed: boolean, isAttaching: boolean]> = [
-      [{}, false, false],
-      [{ ttl: 5 }, true, true],
-      [{ leaseId: lease(5) }, false, true],
-      [{ keepLease: true }, false, true],
-      [{ keepValue: true }, false, true]
+  it("needs the store's clock for times", () => {
+    const options: ReadonlyArray<readonly [options: SetOptions, isTimed: boolean]> = [
+      [{}, false],
+      [{ ttl: 5 }, true],
+      [{ leaseId: lease(5) }, false],
+      [{ keepLease: true }, false],
+      [{ keepValue: true }, false]
     ]
-    for (const [given, isTimed, isAttaching] of options) {
+    for (const [given, isTimed] of options) {
       const whenHeld = txnOf(set("a"), set("b", given))
       for (const txn of [whenHeld, { ...whenHeld, whenHeld: [], otherwise: whenHeld.whenHeld }]) {
         assert.strictEqual(needsClock(encodeCommand(txn)), isTimed)
-        assert.strictEqual(missingFeature(txn, members(feature.leases)), "txn")
-        assert.strictEqual(missingFeature(txn, members(feature.txn)), isAttaching ? "leases" : null)
-        assert.isNull(missingFeature(txn, members(feature.txn | feature.leases)))
       }
     }
   })

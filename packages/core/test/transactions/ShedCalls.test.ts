@@ -65,10 +65,3 @@ it.each<Refusal>([{ reason: "limit", retryAfterMs: 100 }, { reason: "disk", retr
     assert.strictEqual(tagOf(fiber.pollUnsafe()!), "Overloaded")
   }
 )
-
-it("a call that a node of 0.8.0 has shed is repeated too", () => {
-  const { cluster, fork } = startRefusing("txn", 1, { retryAfterMs: 2000 })
-  const fiber = fork()
-  cluster.run(5000)
-  assert.strictEqual(tagOf(fiber.pollUnsafe()!), "success")
-})

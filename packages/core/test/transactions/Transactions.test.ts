@@ -9,7 +9,6 @@ import {
   type Txn
 } from "@distkv/core"
 import { SimCluster } from "@distkv/simulator"
-import { atLevel, finishUpgrade, setLevel } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { Context, Effect, Fiber, Latch, Layer, Logger, Option, Schema } from "effect"
 import { addOne, readNumber } from "./Bank.ts"
@@ -89,20 +88,6 @@ inMemory("keepUnknownFields keeps what a Schema lacks, and lets it remove what i
     yield* update
     assert.deepStrictEqual(JSON.parse(Buffer.from((yield* kv.get("users/ann")).value).toString()), kept)
   }
-})
-
-it.each([1, 2])("at level %i, only a transaction that lists and writes needs the upgrade's finish (I225)", (level) => {
-  const cluster = SimCluster.make(atLevel(level))
-  cluster.start()
-  setLevel(cluster, 3)
-  const listAndWrite = Transaction.run((tx) => Effect.andThen(tx.list({ prefix: "a" }), tx.set("b", "1")))
-  for (const id of cluster.ids) {
-    cluster.call(id, Effect.andThen(addOne(["a"]), Transaction.run((tx) => tx.list())))
-    assert.include(cluster.call(id, Effect.flip(listAndWrite)).message, "distkv upgrade --finish")
-  }
-  cluster.call("n1", finishUpgrade)
-  for (const id of cluster.ids) cluster.call(id, listAndWrite)
-  cluster.converge()
 })
 
 class Names extends Context.Service<Names, {

@@ -1,8 +1,7 @@
-/** I251: transactions of 1,000 keys, under faults and during an upgrade. */
-import { DistKv, type Entry, Guard, InvalidRequest, Op, Transaction } from "@distkv/core"
+/** Transactions of 1,000 keys, also under faults. */
+import { DistKv, type Entry, InvalidRequest, Op, Transaction } from "@distkv/core"
 import { isFull, listSeeds } from "@distkv/harness"
 import { SimCluster, simulate } from "@distkv/simulator"
-import { atLevel, finishUpgrade, setLevel } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { Array as Arr, Context, Effect, Layer } from "effect"
 import { addOne } from "./Bank.ts"
@@ -50,29 +49,6 @@ it("under faults, each commit changes all keys once, at one revision", () => {
   assert.isAbove(commits, 2)
 }, 3_600_000)
 
-it("more than 128 keys are refused beside a member of 0.7.0, and until the upgrade is finished", () => {
-  const cluster = start(atLevel(3))
-  const listWrites = (count: number): ReadonlyArray<Effect.Effect<unknown, unknown, DistKv>> => [
-    addOne(listKeys(count)),
-    DistKv.use((kv) => kv.setMany(listKeys(count).map((key) => [key, "1"]))),
-    DistKv.use((kv) => kv.txn({ if: listKeys(count).map(Guard.absent), then: [Op.delete("a")] })),
-    DistKv.use((kv) => kv.txn({ else: listKeys(count).map((key) => Op.delete(key)) }))
-  ]
-  for (const upgraded of [["n1", "n2"], cluster.ids]) {
-    setLevel(cluster, 4, upgraded)
-    for (const id of upgraded) {
-      for (const write of listWrites(128)) cluster.call(id, write)
-      for (const write of listWrites(129)) {
-        assert.match(String(cluster.call(id, Effect.flip(write))), /more than 128 .* 0\.7\.0 .*upgrade --finish/)
-      }
-    }
-  }
-  cluster.call("n1", finishUpgrade)
-  cluster.converge()
-  for (const id of cluster.ids) for (const write of listWrites(256)) cluster.call(id, write)
-  cluster.converge()
-})
-
 it("each node names the lease of the last operation, if that is refused", () => {
   const cluster = start()
   const then = keys.map((key, i) => Op.set(key, "", i === 999 ? { lease: 7 } : {}))
@@ -96,12 +72,12 @@ it.each([[1000, 1], [128, 9]])("a server that reads %i keys at once gets %i call
   assert.strictEqual(calls, expected)
 })
 
-it.each([[3, 128], [4, 1000]])("at level %i, a ticket adds no operation to %i", (level, count) => {
+it.each([128, 1000])("a ticket adds no operation to %i", (count) => {
   const tickets: Array<string> = []
   const disturb = DistKv.use(Effect.fnUntraced(function*(kv) {
     tickets.push(...(yield* kv.list({ prefix: ".distkv/turns/" })).entries.map(({ key }) => key))
     if (tickets.length === 0) yield* Effect.delay(kv.set(keys[count - 1]!, "0"), 100)
   }))
-  start(atLevel(level)).call("n1", addOne(listKeys(count), Effect.orDie(disturb)))
+  start().call("n1", addOne(listKeys(count), Effect.orDie(disturb)))
   assert.include(tickets[0], `/k/${count - 1}#`)
 })

@@ -1,5 +1,4 @@
 /** No owner gets a request after its client has given up (I217). */
-import { SilentLinks } from "@distkv/simulator/internal"
 import { Effect } from "effect"
 import { assert, it } from "vitest"
 import { beginCluster, permit } from "../simulation/RedisCluster.ts"
@@ -20,7 +19,7 @@ it.for(
 )("only the retry of a client that has timed out runs, if the owner %s", ([, fault, delayMs]) => {
   const { client, cluster, other, owner, sim } = begin()
   // An early election would serve the first client before it gives up.
-  SilentLinks.of(sim).isReported = delayMs === 0
+  sim.network.silentLinks.isReported = delayMs === 0
   sim[fault](owner)
   sim.run(delayMs)
   client.send("RPUSH jobs first", "MULTI", "RPUSH jobs second", "EXEC")

@@ -2,7 +2,6 @@
 import { DistKv } from "@distkv/core"
 import { isFull, listSeeds } from "@distkv/harness"
 import { defaultSimSettings, makePrng, type Prng } from "@distkv/simulator"
-import { ClosedLinks } from "@distkv/simulator/internal"
 import { Effect } from "effect"
 import { assert, it } from "vitest"
 import { RedisCluster, type RedisClusterOptions } from "./RedisCluster.ts"
@@ -74,7 +73,7 @@ const begin = (seed: number, { learners = 0, ...options }: Shape = {}): [RedisCl
   // Even with samples of the keys, the checks of the history are too slow for the gate. The queue has them.
   if (!isFull) { for (const id of ["I37", "I46"] as const) cluster.sim.view.omit(id) }
   cluster.lanes.delayMs = random.pick([0.5, 5, 20])
-  ClosedLinks.of(cluster.sim).vary()
+  cluster.sim.network.closedLinks.vary()
   const owner = cluster.awaitOwner()
   for (const id of cluster.sim.ids.filter((one) => one !== owner && cluster.find(one)).slice(0, learners)) {
     cluster.store(owner, (kv) => kv.members.demote(id))

@@ -1,7 +1,7 @@
 /** `distkv upgrade`, against a node in memory (I140). */
 import { DistKv } from "@distkv/core"
 import { findNodeCalls } from "@distkv/core/internal"
-import { ProgramLevel } from "@distkv/core/internal/simulator"
+import { ownLevel, ProgramLevel } from "@distkv/core/internal/simulator"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { HttpServer } from "../../src/HttpServer.ts"
@@ -18,22 +18,22 @@ it.live("a new node has nothing to finish", () =>
   onNode(() =>
     Effect.gen(function*() {
       yield* (yield* DistKv).set("k", "v")
-      assert.strictEqual(yield* readLevel, 5)
+      assert.strictEqual(yield* readLevel, ownLevel)
       assert.include((yield* runUpgrade()).stdout, "no upgrade is pending")
       assert.include(yield* runUpgrade("--finish", "--json"), { status: 0, stdout: `{"upgrade":null}\n` })
     })
   ))
 
 it.live("an upgraded node names its way back, until the command finishes the upgrade", () => {
-  let level = 4
+  let level = ownLevel
   return onNode(() =>
     Effect.gen(function*() {
       yield* (yield* DistKv).set("k", "v")
-      level = 5
-      assert.strictEqual(yield* readLevel, 4)
-      assert.include((yield* runUpgrade()).stdout, "a rollback to 0.8.0 is possible until")
+      level++
+      assert.strictEqual(yield* readLevel, ownLevel)
+      assert.include((yield* runUpgrade()).stdout, "a rollback to 0.9.0 is possible until")
       assert.include(yield* runUpgrade("--finish"), { status: 0, stdout: "the upgrade is finished\n" })
-      assert.strictEqual(yield* readLevel, 5)
+      assert.strictEqual(yield* readLevel, level)
       assert.include((yield* runUpgrade()).stdout, "no upgrade is pending")
     })
   ).pipe(Effect.provideService(ProgramLevel, () => level))

@@ -5,7 +5,6 @@
  */
 import { numberOf } from "@distkv/backup/internal/testing"
 import { type ReplicaWorld, T } from "../replicas/ReplicaWorld.ts"
-import { ClosedLinks } from "../world/ClosedLinks.ts"
 import { makePrng, type Prng } from "../world/Prng.ts"
 import { BucketWorld } from "./BucketWorld.ts"
 import { EpochClients } from "./EpochClients.ts"
@@ -81,7 +80,7 @@ const faults = {
   /** The leader gets a successor while its permit lasts. */
   resetLinks: ({ replicas }: BucketWorld, random: Prng) => {
     const { leader } = replicas
-    if (leader !== undefined) ClosedLinks.of(replicas).resetAll(leader.id, random.pick([T / 20, T, 3 * T]))
+    if (leader !== undefined) replicas.network.closedLinks.resetAll(leader.id, random.pick([T / 20, T, 3 * T]))
   },
   cutFromBucket: ({ bucket, replicas }: BucketWorld, random: Prng) => {
     if (random.chance(0.5)) bucket.isAway = true
@@ -196,7 +195,7 @@ export const simulateBucket = (seed: number, events?: number, hasIndexes = false
   const kind = random.pick(["orderly", "takeover", "takeover", "operator", "volumes"] as const)
   const world = makeWorld(seed, kind, random, events, hasIndexes)
   const { bucket, replicas } = world
-  ClosedLinks.of(replicas).vary()
+  replicas.network.closedLinks.vary()
   const clients = new EpochClients(world, T / 6)
   const indexes = hasIndexes ? new IndexClients(world) : null
   const counts = new Map<string, number>()

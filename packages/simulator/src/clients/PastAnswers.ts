@@ -67,7 +67,7 @@ export const compareRefusal = (
   if (error._tag === "InvalidRequest") {
     if (op === "getAt" && input.stale) return "a stale read waits for its revision"
     if (at !== null && at > latest) return null
-    // Stores of the first release cannot copy a range backwards.
+    // Minimal stores cannot copy a range backwards.
     const isBackwards = op === "entries" && at === null && input.reverse && error.message.includes("in reverse")
     return isBackwards ? null : `refused although revision ${latest} was known`
   }

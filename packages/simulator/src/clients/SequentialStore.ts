@@ -2,7 +2,7 @@
  * The simplest form of the store, which executes one command at a time. All answers of the cluster are compared with
  * it. It is written independently of the production rule, so that the two do not share mistakes.
  */
-import { type Command, type CommandOf, keepsPast, levelOf, writesNote } from "@distkv/core/internal/simulator"
+import { type Command, type CommandOf, keepsPast, writesNote } from "@distkv/core/internal/simulator"
 import { root } from "../indexes/IndexModel.ts"
 import { type KeyWrites, SequentialIndexes, type StoreState } from "../indexes/SequentialIndexes.ts"
 import { textOf } from "../invariants/state/AppliedHistory.ts"
@@ -32,7 +32,6 @@ export class SequentialStore {
   private keepsPast = false
 
   private readonly indexes = new SequentialIndexes()
-  private level = 0
 
   /** The keys on leases, if the store has indexes. */
   get leased(): ReadonlySet<string> | undefined {
@@ -53,7 +52,7 @@ export class SequentialStore {
       this.changed = []
       return this.write(writes)
     }
-    if (command._tag === "Put" && command.key.startsWith(root) && this.level >= 5) return false
+    if (command._tag === "Put" && command.key.startsWith(root)) return false
     if (indexes.isEmpty) return this.executeOnRecords(command)
     const before = { ...this.state, entries: new Map(entries), ends: this.ends, leases: new Set(this.leases) }
     if (!this.executeOnRecords(command)) return false
@@ -81,7 +80,6 @@ export class SequentialStore {
     this.isNew = false
     switch (command._tag) {
       case "Configure":
-        this.level = levelOf(command.membership)
         if (isNew) this.revision = command.membership.origin ?? 0
         if (this.keepsPast || !keepsPast(command.membership)) return false
         this.keepsPast = true

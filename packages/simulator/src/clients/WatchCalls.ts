@@ -3,19 +3,14 @@
  * order, and none is missing, whatever happens to the nodes.
  */
 import type { ServiceError } from "@distkv/core"
-import { defaultTimeoutMs } from "@distkv/core/internal/simulator"
 import { Effect, Exit, Stream } from "effect"
 import type { AppliedHistory } from "../invariants/state/AppliedHistory.ts"
 import type { ClientParts } from "./SimClient.ts"
 import { WatchCheck } from "./WatchCheck.ts"
 import { runWatchStreams } from "./WatchStreamCalls.ts"
 
-/**
- * True if the node cannot give replaced entries, which may last until the end of the run: its store keeps none, a
- * member is older, or a member was lost before the cluster began to keep them.
- */
-const lacksPast = ({ _tag, message }: ServiceError): boolean =>
-  _tag === "InvalidRequest" || /^this call needs every member .*(must be upgraded|cannot be reached)/.test(message)
+/** True if the node cannot give replaced entries, because its store keeps none. */
+const lacksPast = ({ _tag }: ServiceError): boolean => _tag === "InvalidRequest"
 
 /** Watches a prefix as long as the node runs, with slow moments, and with streams that end and are resumed. */
 export const runWatcher = (parts: ClientParts, applied: AppliedHistory): Effect.Effect<never> => {
@@ -34,20 +29,15 @@ export const runWatcher = (parts: ClientParts, applied: AppliedHistory): Effect.
     const { next, prefix, previous } = place
     const begin = next === null ? { initial: random.chance(0.7) } : { sinceRevision: next }
     const progress = random.chance(0.5) ? 50 : undefined
-    // A node's clock may run so slowly that this timeout outlasts the run.
-    let beginsUntil = previous ? parts.host.monotonicMs + defaultTimeoutMs : -Infinity
-    place.mayStillBegin = () => parts.host.monotonicMs <= beginsUntil
     return kv.watch({ prefix }, { ...begin, previous, progress }).pipe(
       Stream.take(random.int(1, 50)),
       Stream.runForEach((message) => {
         if (parts.host.isDead) return Effect.never
-        beginsUntil = -Infinity
         check.take(message)
         return pause
       }),
       Effect.catch((error: ServiceError) => {
         if (parts.host.isDead) return Effect.never
-        beginsUntil = -Infinity
         if (lacksPast(error)) place.previous = false
         if (error._tag !== "Compacted") return Effect.sleep(50)
         if (place.next !== null && place.next > error.compactRevision) {

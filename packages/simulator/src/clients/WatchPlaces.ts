@@ -14,8 +14,6 @@ export interface WatchPlace {
   next: number | null
   /** The run of the node at which the client watches. */
   at: { readonly node: NodeId; readonly run: number } | null
-  /** True while the watch may still be waiting for all members to keep replaced entries. */
-  mayStillBegin?: () => boolean
 }
 
 export class WatchPlaces {

@@ -1,6 +1,5 @@
 /**
- * Tests that a storage keeps the optional fields of its rows, which one with a column for each field may forget. They
- * are in no released list of laws, since those must keep passing for older storages.
+ * Tests that a storage keeps the optional fields of its rows, which one with a column for each field may forget.
  */
 import { type Identity, type Membership, MemoryStateStore } from "@distkv/core"
 import { feature } from "@distkv/core/internal/simulator"

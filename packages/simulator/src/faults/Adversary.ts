@@ -1,10 +1,8 @@
 /** Causes faults in a simulated cluster, at random times and places derived from the seed. */
-import { feature } from "@distkv/core/internal/simulator"
 import { exclusiveReadLease } from "../invariants/consensus/ExclusiveReadLease.ts"
 import { majority } from "../invariants/GlobalView.ts"
 import { votersOf } from "../invariants/membership/Voters.ts"
 import { type FaultClass, isQuiet, type SimPlan } from "../SimPlan.ts"
-import { ClosedLinks } from "../world/ClosedLinks.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimCluster } from "../world/SimCluster.ts"
 import type { SimNode } from "../world/SimNode.ts"
@@ -57,14 +55,12 @@ export class Adversary<App = never> {
       hooks.onStart(node)
     })
     cluster.view.add(exclusiveReadLease(cluster.view))
-    if (plan.classes.has("kill")) ClosedLinks.of(cluster).vary()
+    if (plan.classes.has("kill")) cluster.network.closedLinks.vary()
     if (!plan.classes.has("fullDisk")) return
-    // Under an older leader no state is discarded, so a follower needs room for a snapshot beside its own.
-    const mayDiscard = (plan.features & feature.space) !== 0
     // A node that finds no limit at its start looks again only at its checkpoints.
     for (const { disk, id } of cluster.nodes.values()) {
       disk.spaceLeft = 1_000_000_000
-      if (mayDiscard && cluster.world.random.fork(`volume of ${id}`).chance(0.6)) disk.volume.size = "cramped"
+      if (cluster.world.random.fork(`volume of ${id}`).chance(0.6)) disk.volume.size = "cramped"
     }
   }
 

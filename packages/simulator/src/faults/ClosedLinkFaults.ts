@@ -1,10 +1,9 @@
 /** Faults that close connections: with a dead process at their other end, and with a living one. */
-import { ClosedLinks } from "../world/ClosedLinks.ts"
 import type { Acts, Adversary } from "./Adversary.ts"
 import { FaultMaker } from "./FaultMaker.ts"
 
 class ClosedLinkFaults<App> extends FaultMaker<App> {
-  private readonly links = ClosedLinks.of(this.cluster)
+  private readonly links = this.cluster.network.closedLinks
 
   readonly kill = (): boolean => {
     const node = this.adversary.anyNode()

@@ -5,7 +5,6 @@
  * It has its own schedule and its own random numbers, so that a run is the same as without it until the first shortage.
  */
 import { isQuiet } from "../SimPlan.ts"
-import { ClosedLinks } from "../world/ClosedLinks.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimCluster } from "../world/SimCluster.ts"
 import type { SimHost } from "../world/SimHost.ts"
@@ -72,7 +71,7 @@ export class CpuFaults<App> {
     if (blow === null) return
     if (blow === "crash" || blow === "kill") {
       node.crash()
-      if (blow === "kill") ClosedLinks.of(cluster).closeAll(node.id)
+      if (blow === "kill") cluster.network.closedLinks.closeAll(node.id)
       return adversary.revive(node)
     }
     // From well within the followers' longer wait to well beyond it.

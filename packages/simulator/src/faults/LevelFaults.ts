@@ -4,14 +4,12 @@
  */
 import { ownLevel } from "@distkv/core/internal/simulator"
 import { Effect } from "effect"
-import { finishUpgrade, readProgramLevel, setLevel } from "../world/Levels.ts"
+import { finishUpgrade, nextLevel } from "../world/Levels.ts"
 import { FaultMaker } from "./FaultMaker.ts"
 
 export class LevelFaults<App> extends FaultMaker<App> {
   /** A request to finish may take effect at any later time, so no member is rolled back after the first. */
   private hasAsked = false
-  /** The level at which the run began. */
-  private olderLevel = 1
 
   /** Takes several steps, because an upgrade needs many, and a run has few faults of one class. */
   readonly act = (): boolean => {
@@ -23,21 +21,21 @@ export class LevelFaults<App> extends FaultMaker<App> {
 
   private step(): boolean {
     const { adversary, cluster, random } = this
+    const { levels } = cluster.network
     const members = cluster.ids.filter((id) => cluster.isMember(id))
     if (members.length === 0) return false
-    if (readProgramLevel(cluster) < ownLevel) {
-      this.olderLevel = readProgramLevel(cluster)
+    if (levels.common < nextLevel) {
       // From now on, nodes that join are new.
-      setLevel(cluster, ownLevel)
-      return this.change(this.olderLevel, random.shuffle(members).slice(0, random.int(1, members.length)))
+      levels.set(nextLevel)
+      return this.change(ownLevel, random.shuffle(members).slice(0, random.int(1, members.length)))
     }
-    const older = cluster.ids.filter((id) => readProgramLevel(cluster, id) < ownLevel)
-    if (!this.hasAsked && random.chance(0.2)) return this.change(this.olderLevel, [random.pick(members)])
+    const older = cluster.ids.filter((id) => levels.of(id) < nextLevel)
+    if (!this.hasAsked && random.chance(0.2)) return this.change(ownLevel, [random.pick(members)])
     // A removed member still gets entries for a while, and would rightly stop at that of the finish.
     const mayAsk = older.length === 0 || !adversary.plan.classes.has("remove")
-    if (older.length > 0 && (!mayAsk || random.chance(0.35))) return this.change(ownLevel, [random.pick(older)])
+    if (older.length > 0 && (!mayAsk || random.chance(0.35))) return this.change(nextLevel, [random.pick(older)])
     const node = adversary.anyNode()
-    if (readProgramLevel(cluster, node.id) < ownLevel) return false
+    if (levels.of(node.id) < nextLevel) return false
     this.hasAsked = true
     adversary.note(`${node.id} is asked to finish the upgrade`)
     const { coverage } = cluster.view
@@ -48,7 +46,7 @@ export class LevelFaults<App> extends FaultMaker<App> {
   }
 
   private change(level: number, ids: ReadonlyArray<string>): boolean {
-    setLevel(this.cluster, level, ids)
+    this.cluster.network.levels.set(level, ids)
     this.adversary.note(`level ${level} for ${ids.join(", ") || "no member"}`)
     return true
   }

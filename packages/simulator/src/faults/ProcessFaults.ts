@@ -1,7 +1,7 @@
 /**
  * Faults of processes and machines: pauses, stalls, crashes at specific points, restarts in any order, clock changes.
  */
-import { DistKv, ownFeatures } from "@distkv/core"
+import { DistKv } from "@distkv/core"
 import { Effect } from "effect"
 import { type CrashPoint, crashPoints, rareCrashPoints, rarelyReached } from "../world/CrashPoint.ts"
 import type { Acts, Adversary } from "./Adversary.ts"
@@ -130,18 +130,6 @@ class ProcessFaults<App> extends FaultMaker<App> {
     return node.services !== null
   }
 
-  /** Upgrades all nodes but one to the latest version, and the next time that one. */
-  readonly upgrade = () => {
-    const { ids, network } = this.cluster
-    if ((network.announced === ownFeatures && network.lacking.size === 0) || this.random.chance(0.7)) return false
-    const members = ids.filter((id) => this.cluster.isMember(id))
-    if (network.lacking.size > 0) network.lacking.clear()
-    else network.lacking.set(this.random.pick(members), ownFeatures & ~network.announced)
-    network.announced = ownFeatures
-    this.adversary.note(`all nodes are upgraded${[...network.lacking.keys()].map((id) => `, except ${id}`).join()}`)
-    return true
-  }
-
   readonly transfer = () => {
     const leader = this.cluster.leader()
     if (leader === null) return false
@@ -156,7 +144,7 @@ export const processFaults = <App>(adversary: Adversary<App>): Acts => {
   const faults = new ProcessFaults(adversary)
   const { burst, clockJump, close, crash, crashAll, crashPoint, crashRare } = faults
   const levels = new LevelFaults(adversary)
-  const { pause, rolling, stall, strobe, transfer, upgrade } = faults
+  const { pause, rolling, stall, strobe, transfer } = faults
   return {
     pause,
     stall,
@@ -168,7 +156,7 @@ export const processFaults = <App>(adversary: Adversary<App>): Acts => {
     clockJump,
     burst,
     transfer,
-    upgrade: () => [upgrade(), levels.act()].includes(true),
+    upgrade: levels.act,
     crashRare,
     strobe
   }

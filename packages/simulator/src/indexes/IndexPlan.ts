@@ -2,12 +2,11 @@
 import type { PlanOverrides, SimPlan } from "../SimPlan.ts"
 import { makePrng } from "../world/Prng.ts"
 
-/** Small clusters allow more runs. Few runs have an upgrade, since there are no indexes until it is finished. */
-export const drawIndexOverrides = (seed: number, { nodes, off = [], ...rest }: PlanOverrides): PlanOverrides => {
-  const random = makePrng(seed).fork("indexes")
-  const [voters, mayUpgrade] = [random.pick([1, 2, 3, 3, 3, 3, 4]), random.chance(0.2)]
-  return { ...rest, nodes: nodes ?? voters, off: mayUpgrade ? off : [...off, "upgrade"] }
-}
+/** Small clusters allow more runs. */
+export const drawIndexOverrides = (seed: number, { nodes, ...rest }: PlanOverrides): PlanOverrides => ({
+  ...rest,
+  nodes: nodes ?? makePrng(seed).fork("indexes").pick([1, 2, 3, 3, 3, 3, 4])
+})
 
 /** One storm with the plan's faults, and few other clients. With short turns, a filling takes several steps. */
 export const withIndexes = (plan: SimPlan): SimPlan => ({

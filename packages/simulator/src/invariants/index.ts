@@ -18,6 +18,7 @@ import { identity } from "./membership/Identity.ts"
 import { membershipChange } from "./membership/MembershipChange.ts"
 import { quorumOfVoters } from "./membership/QuorumOfVoters.ts"
 import { refusedIsSilent } from "./membership/RefusedIsSilent.ts"
+import { supportedLevel } from "./membership/SupportedLevel.ts"
 import { boundedSlowdown } from "./progress/BoundedSlowdown.ts"
 import { commitKnown } from "./progress/CommitKnown.ts"
 import { promptQuorum } from "./progress/PromptQuorum.ts"
@@ -61,6 +62,7 @@ export const allInvariants: ReadonlyArray<(view: GlobalView) => Invariant> = [
   membershipChange,
   identity,
   refusedIsSilent,
+  supportedLevel,
   bounded,
   stability,
   slowMinority,

@@ -38,7 +38,7 @@ export const distKvLockLaws: ReadonlyArray<DistKvLaw> = [
     yield* expectEqual("the keys left", yield* keysOf(kv), [])
   }),
 
-  scopedLaw("a lock names its holder, and a semaphore keeps the value that older versions read", function*(kv) {
+  scopedLaw("a lock names its holder, and a semaphore has only its permits as its value", function*(kv) {
     const take = (name: string, permits: number) =>
       Effect.provideService(kv.lock(name, { permits }), LockHolder, { host: "web-1", pid: 7 })
     const valueAt = (key: string) =>

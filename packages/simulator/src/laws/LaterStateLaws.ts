@@ -1,6 +1,6 @@
 /**
- * The laws about what the `StateStore` port has gained since the first release. They are not among `stateStoreLaws`,
- * because a store that was written for the first release does not satisfy them and works all the same.
+ * The laws about the optional parts of the `StateStore` port. They are not among `stateStoreLaws`,
+ * because a minimal store does not satisfy them and works all the same.
  */
 import { type HistoryEvent, type HistoryPlace, type Key, withoutHistory } from "@distkv/core"
 import { MemoryState } from "@distkv/core/internal/simulator"
@@ -30,7 +30,7 @@ const readPages = (store: Store, place: HistoryPlace, most: number, wanted: (key
     return found
   })
 
-/** The tests for the optional parts of a `StateStore`, which were added after version 0.1.0. */
+/** The tests for the optional parts of a `StateStore`. */
 export const laterStateLaws: ReadonlyArray<StateStoreLaw> = [
   law(
     "the event of one key is found among all events of its revision",

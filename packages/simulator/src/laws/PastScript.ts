@@ -37,7 +37,7 @@ export class PastScript {
   compactRevision = 0
   /** False until the feature is in force. */
   isKept: boolean
-  /** False for previous entries without the length of their value, as a store of the first release leaves them. */
+  /** False for previous entries without the length of their value, as a minimal store leaves them. */
   readonly tellsLengths: boolean
   private readonly versions = new Map<Key, Array<Version>>()
   private events: Array<HistoryEvent> = []

@@ -1,5 +1,5 @@
 /**
- * The laws of the reads of the past, for every store that has `past`. A store of the first release has none, and a
+ * The laws of the reads of the past, for every store that has `past`. A minimal store has none, and a
  * cluster runs with it all the same.
  */
 import type { Key, Scan } from "@distkv/core"

@@ -69,7 +69,7 @@ const installed = Effect.fnUntraced(function*(store: Store, bytes: Uint8Array) {
   yield* incoming.install
 })
 
-/** The same state as a store of the first release sends it. */
+/** The same state as a minimal store sends it. */
 const withoutPast = (state: MemoryState): StoredSnapshot => {
   const meta = state.recover()!
   const events = state.past.steps.flatMap(({ history }) => [...history]).filter(({ revision }) =>
@@ -145,7 +145,7 @@ export const statePastSnapshotLaws: ReadonlyArray<StateStoreLaw> = [
   ),
 
   law(
-    "after a snapshot of the first release, the past begins at its revision",
+    "after a snapshot of version 1, the past begins at its revision",
     (harness) =>
       opened(harness, (store) =>
         Effect.scoped(Effect.gen(function*() {

@@ -193,7 +193,7 @@ const sessionLaws: ReadonlyArray<StateStoreLaw> = [
   )
 ]
 
-/** The laws of the port as it was in the first release. `laterStateLaws` has the others. */
+/** The laws of the required parts of the port. `laterStateLaws` has the others. */
 export const stateStoreLaws: ReadonlyArray<StateStoreLaw> = [
   ...checkpointLaws,
   ...sessionLaws,

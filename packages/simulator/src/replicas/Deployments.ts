@@ -3,7 +3,6 @@
  * or are cut off for a while. After each deployment the cluster must serve, and in the end have all acknowledged
  * writes.
  */
-import { feature } from "@distkv/core/internal/simulator"
 import { calmNetwork } from "../world/NetworkFaults.ts"
 import { makePrng, type Prng } from "../world/Prng.ts"
 import type { SimNode } from "../world/SimNode.ts"
@@ -19,8 +18,7 @@ export interface DeploymentsReport {
   readonly counts: ReadonlyMap<string, number>
 }
 
-/** `mixed`: some replicas lack the feature `placement`. Like `lasting` ones, they need successors. */
-type Kind = "ephemeral" | "lasting" | "mixed"
+type Kind = "ephemeral" | "lasting"
 
 const zones = ["a", "b", "c"]
 
@@ -37,7 +35,7 @@ class Deployments {
 
   constructor(seed: number, events: number | undefined) {
     const random = this.random = makePrng(seed).fork("deployments")
-    this.kind = random.pick<Kind>(["ephemeral", "ephemeral", "ephemeral", "lasting", "mixed"])
+    this.kind = random.pick<Kind>(["ephemeral", "ephemeral", "ephemeral", "lasting"])
     this.hasZones = random.chance(0.5)
     this.hasFaults = this.kind === "ephemeral" && random.chance(0.7)
     this.replicas = new ReplicaWorld({
@@ -51,7 +49,7 @@ class Deployments {
     })
     this.replicas.network.silenceMs = T
     this.platform = new Platform(this.replicas)
-    this.add(this.replicas.expect + random.int(0, 2), this.kind === "mixed" ? 1 : 0)
+    this.add(this.replicas.expect + random.int(0, 2))
     this.replicas.awaitWhole()
     this.count(this.kind)
   }
@@ -65,7 +63,7 @@ class Deployments {
     platform.awaitStopped()
     replicas.until("a cluster that serves (I92)", () => this.isSettled(), 40 * T)
     platform.checkVotes()
-    if (this.hasZones && this.kind !== "mixed") replicas.until("spread voters (I93)", () => this.isSpread(), 20 * T)
+    if (this.hasZones) replicas.until("spread voters (I93)", () => this.isSpread(), 20 * T)
   }
 
   /** A fault can outlast its deployment, and a call ends with the replica that makes it. */
@@ -105,13 +103,11 @@ class Deployments {
     this.awaitReady(this.add(old.length))
   }
 
-  private add(count: number, oldChance = this.kind === "mixed" ? 0.3 : 0): ReadonlyArray<SimNode> {
+  private add(count: number): ReadonlyArray<SimNode> {
     const { random, replicas } = this
     return Array.from({ length: count }, () => {
-      const isOld = random.chance(oldChance)
-      const zone = this.hasZones && !isOld ? random.pick(zones) : undefined
-      const node = replicas.create(undefined, { ephemeral: this.kind !== "lasting" && !isOld, zone })
-      if (isOld) replicas.network.lacking.set(node.id, feature.placement)
+      const zone = this.hasZones ? random.pick(zones) : undefined
+      const node = replicas.create(undefined, { ephemeral: this.kind !== "lasting", zone })
       node.start()
       return node
     })
@@ -124,8 +120,6 @@ class Deployments {
     if (this.hasFaults && random.chance(0.6)) {
       this.schedule(random.between(0, spreadMs + T), () => this.disturb())
     }
-    // Without `placement`, a leader does not say who else closes.
-    if (this.kind === "mixed") platform.awaitStopped()
   }
 
   private schedule(ms: number, step: () => void): void {

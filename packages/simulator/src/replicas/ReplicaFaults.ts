@@ -1,7 +1,6 @@
 /** The faults of a storm among replicas. A disk is lost only if a majority of voters keeps its disks. */
 import type { Membership } from "@distkv/core"
 import { voterIds } from "@distkv/core/internal/simulator"
-import { ClosedLinks } from "../world/ClosedLinks.ts"
 import type { CrashPoint } from "../world/CrashPoint.ts"
 import { calmNetwork } from "../world/NetworkFaults.ts"
 import type { Prng } from "../world/Prng.ts"
@@ -59,7 +58,7 @@ export class ReplicaFaults {
     this.replicas = replicas
     this.anchor = anchor
     this.random = replicas.world.random.fork("faults")
-    ClosedLinks.of(replicas).vary()
+    replicas.network.closedLinks.vary()
   }
 
   /** Ends all faults, and starts all replicas. */
@@ -136,7 +135,7 @@ export class ReplicaFaults {
       })
     },
     stranger: () => this.replicas.network.intrude(),
-    resetLinks: ({ id }) => ClosedLinks.of(this.replicas).resetAll(id, this.random.pick([T / 20, T]))
+    resetLinks: ({ id }) => this.replicas.network.closedLinks.resetAll(id, this.random.pick([T / 20, T]))
   }
 
   private later(meanMs: number, action: () => void): void {

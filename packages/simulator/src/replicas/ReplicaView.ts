@@ -23,8 +23,6 @@ export interface ReplicaViewOptions {
   readonly hasBucket: boolean
   /** The longest time from the arrival of a member's answer to a change of the voters that relies on it. */
   readonly freshMs: number
-  /** The level of a replica's program. */
-  readonly readLevel: (id: NodeId) => number
 }
 
 export class ReplicaView extends GlobalView {
@@ -81,11 +79,8 @@ export class ReplicaView extends GlobalView {
   }
 
   override sent(...args: Parameters<GlobalView["sent"]>): void {
-    const [from, to, message]: [NodeId, NodeId, PeerMessage, unknown] = args
+    const [from, , message]: [NodeId, NodeId, PeerMessage, unknown] = args
     if (message._tag === "AppendReply" || message._tag === "LinkReport") this.senders.set(message, from)
-    const isNew = message._tag === "LinkReport" &&
-      (message.voter ?? message.disk ?? message.upgradeWallMs) !== undefined
-    if (isNew && this.options.readLevel(to) < 3) this.violate("I228", `${to} cannot read the report of ${from}`)
     super.sent(...args)
   }
 

@@ -3,7 +3,6 @@ import { type Address, DistKv, type NodeId, type SettingsInput, type Status } fr
 import { type NodeView, voterIds } from "@distkv/core/internal/simulator"
 import { Cause, Effect, Exit } from "effect"
 import { SimulationFailed } from "../SimulationFailed.ts"
-import { readProgramLevel } from "../world/Levels.ts"
 import { SimDisk } from "../world/SimDisk.ts"
 import type { SimHostOptions } from "../world/SimHost.ts"
 import { SimNode, type SimNodeParts } from "../world/SimNode.ts"
@@ -63,8 +62,7 @@ export class ReplicaWorld {
     this.world.timeline.onText = (node, text) =>
       void (/^(Warn|Error): /.test(text) && this.logged.push(`${node} ${text}`))
     const [mayShrink, hasBucket] = [options.omitsExpect === true || expect < 3, options.hasBucket === true]
-    const readLevel = (id: NodeId): number => readProgramLevel(this, id)
-    this.view = new ReplicaView(this.world, { checksRaft, expect, freshMs, hasBucket, mayShrink, readLevel })
+    this.view = new ReplicaView(this.world, { checksRaft, expect, freshMs, hasBucket, mayShrink })
     this.network = new ReplicaNetwork(this.world, this.view)
     this.network.resolve = () => Effect.succeed(this.all.map(({ address }) => address))
   }

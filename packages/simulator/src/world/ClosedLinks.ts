@@ -1,48 +1,37 @@
 /**
  * Closes connections, because a process has ended or something between two nodes has reset them. Unlike a cut, that is
- * reported to the nodes. It is kept beside the network, because the type of that is released.
+ * reported to the nodes.
  */
 import type { NodeId } from "@distkv/core"
 import type { LinkState } from "./LinkState.ts"
 import type { Prng } from "./Prng.ts"
 import type { Endpoint } from "./SimEndpoint.ts"
 import type { SimNetwork } from "./SimNetwork.ts"
-import { StarvedPeers } from "./StarvedPeers.ts"
 
 type FindLink = (from: string, to: string) => LinkState
-
-const byNetwork = new WeakMap<SimNetwork, ClosedLinks>()
 
 export class ClosedLinks {
   /** The share of crashes that end only the process, so that its system closes the connections. */
   killShare = 0
-  /** False for a node whose transport reports no closed links, like that of 0.6.0. */
+  /** False for a node whose transport reports no closed links, which the port allows. */
   isReportedTo: (node: string) => boolean = () => true
   private readonly network: SimNetwork
   private readonly endpoints: ReadonlyMap<string, Endpoint>
   private readonly link: FindLink
   private readonly random: Prng
 
-  private constructor(network: SimNetwork, endpoints: ReadonlyMap<string, Endpoint>, link: FindLink) {
+  constructor(network: SimNetwork, endpoints: ReadonlyMap<string, Endpoint>, link: FindLink) {
     this.network = network
     this.endpoints = endpoints
     this.link = link
     this.random = network.world.random.fork("closed links")
   }
 
-  static attach(network: SimNetwork, endpoints: ReadonlyMap<string, Endpoint>, link: FindLink): void {
-    byNetwork.set(network, new ClosedLinks(network, endpoints, link))
-  }
-
-  static of({ network }: { readonly network: SimNetwork }): ClosedLinks {
-    return byNetwork.get(network)!
-  }
-
   /** For random runs: half of all crashes close their links, and in some runs, some nodes are never told. */
   vary(): void {
-    const olderShare = this.random.pick([0, 0, 0.4])
+    const untoldShare = this.random.pick([0, 0, 0.4])
     this.killShare = 0.5
-    this.isReportedTo = (node) => !this.random.fork(node).chance(olderShare)
+    this.isReportedTo = (node) => !this.random.fork(node).chance(untoldShare)
   }
 
   crashed(node: string): void {
@@ -77,7 +66,7 @@ export class ClosedLinks {
     const { faults, world } = this.network
     const [receiver, link] = [this.endpoints.get(to), this.link(from, to)]
     if (receiver === undefined || link.isCut) return
-    const forget = (): void => StarvedPeers.of({ network: this.network }).closed(receiver, from)
+    const forget = (): void => this.network.starvedPeers.closed(receiver, from)
     if (!this.isReportedTo(to)) return forget()
     const travelMs = Math.max(link.extraMs + faults.minDelayMs, notBefore - world.now)
     world.after(travelMs + this.random.exponential(faults.meanDelayMs), () => {

@@ -12,7 +12,7 @@ import {
   ownFeatures,
   type Term
 } from "@distkv/core"
-import { encodeCommand, feature, stamp, toLevelField } from "@distkv/core/internal/simulator"
+import { encodeCommand, ownLevel, stamp } from "@distkv/core/internal/simulator"
 import { publicKeyOf } from "./SimEndpoint.ts"
 
 const clusterId = "5".repeat(32) as ClusterId
@@ -33,7 +33,10 @@ const incarnationOf = (id: string): Incarnation =>
   Buffer.from(id).toString("hex").padStart(32, "0").slice(-32) as Incarnation
 
 /** The initial membership of `founded` nodes, with these voters. */
-export const membershipOf = (voters: ReadonlyArray<string>, features = ownFeatures): Membership => ({
+export const membershipOf = (
+  voters: ReadonlyArray<string>,
+  stored: Pick<Membership, "features" | "level"> = { features: ownFeatures, level: ownLevel }
+): Membership => ({
   members: voters.map((id): Member => ({
     id: id as NodeId,
     incarnation: incarnationOf(id),
@@ -44,11 +47,9 @@ export const membershipOf = (voters: ReadonlyArray<string>, features = ownFeatur
   })),
   tombstones: [],
   outgoing: null,
-  features
+  ...stored
 })
 
 /** The config entry for these voters, as entry 1 of term 1. */
-export const foundingEntry = (voters: ReadonlyArray<string>, features = ownFeatures, level = 1): LogEntry => {
-  const membership = { ...membershipOf(voters, features), ...((features & feature.level) !== 0 && toLevelField(level)) }
-  return stamp(encodeCommand({ _tag: "Configure", membership }), 1 as Term, 1 as LogIndex)
-}
+export const foundingEntry = (...args: Parameters<typeof membershipOf>): LogEntry =>
+  stamp(encodeCommand({ _tag: "Configure", membership: membershipOf(...args) }), 1 as Term, 1 as LogIndex)

@@ -1,7 +1,4 @@
-/**
- * Tells nodes for how long no byte has come from a peer, as the SSH transport does. It is kept beside the network,
- * because the type of that is released.
- */
+/** Tells nodes for how long no byte has come from a peer, as the SSH transport does. */
 import type { NodeId } from "@distkv/core"
 import type { LinkState } from "./LinkState.ts"
 import type { Endpoint } from "./SimEndpoint.ts"
@@ -9,25 +6,15 @@ import type { SimNetwork } from "./SimNetwork.ts"
 
 type FindLink = (from: string, to: string) => LinkState
 
-const byNetwork = new WeakMap<SimNetwork, SilentLinks>()
-
 export class SilentLinks {
   /** While this is false, no link counts as silent, so that no leader is suspected. */
   isReported = true
   private readonly network: SimNetwork
   private readonly link: FindLink
 
-  private constructor(network: SimNetwork, link: FindLink) {
+  constructor(network: SimNetwork, link: FindLink) {
     this.network = network
     this.link = link
-  }
-
-  static attach(network: SimNetwork, link: FindLink): void {
-    byNetwork.set(network, new SilentLinks(network, link))
-  }
-
-  static of({ network }: { readonly network: SimNetwork }): SilentLinks {
-    return byNetwork.get(network)!
   }
 
   /** `heardAt` is the world's time of the last whole message. On a saturated link, bytes of the next one arrive. */

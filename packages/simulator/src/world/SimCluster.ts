@@ -15,19 +15,18 @@
  * soon as one is violated.
  */
 import type { Address, DistKv, LogEntry, NodeId, PeerMessage, SettingsInput, Term } from "@distkv/core"
+import type { Membership } from "@distkv/core"
 import { Cause, type Effect, Exit, type Fiber, type Tracer } from "effect"
 import { GlobalView } from "../invariants/GlobalView.ts"
 import { allInvariants } from "../invariants/index.ts"
 import { SimulationFailed } from "../SimulationFailed.ts"
 import { addressOf, foundingEntry, identityOf } from "./Founding.ts"
-import { readFirstLevel, readProgramLevel, setLevel } from "./Levels.ts"
 import { SimDisk } from "./SimDisk.ts"
 import { publicKeyOf } from "./SimEndpoint.ts"
 import type { SimHostOptions } from "./SimHost.ts"
 import { SimNetwork } from "./SimNetwork.ts"
 import { type AppLayer, SimNode } from "./SimNode.ts"
 import { SimWorld } from "./SimWorld.ts"
-import { StarvedPeers } from "./StarvedPeers.ts"
 
 /** The options of a `SimCluster`. */
 export interface SimClusterOptions<App = never> {
@@ -43,8 +42,8 @@ export interface SimClusterOptions<App = never> {
    * `founded` (default): the nodes start as an existing cluster. `joined`: n1 founds a cluster, and the others join it.
    */
   readonly begin?: "founded" | "joined" | undefined
-  /** The features that all nodes announce, until `network.announced` is raised (default: all features). */
-  readonly features?: number | undefined
+  /** The features and the level in the first log of `founded` nodes, as an earlier release stored them. */
+  readonly stored?: Pick<Membership, "features" | "level"> | undefined
   /** Runs fibers in random order, and preempts them after about this many operations. */
   readonly fuzz?: { readonly preemptEvery: number } | undefined
   /** The clocks of each node (default: all correct). */
@@ -88,10 +87,9 @@ export class SimCluster<App = never> {
     })
     this.view = new GlobalView(this.world)
     for (const invariant of allInvariants) this.view.add(invariant(this.view))
-    this.network = new SimNetwork(this.world, this.view, options.features)
+    this.network = new SimNetwork(this.world, this.view)
     // Only a follower asks, and only when its election timeout is over.
-    StarvedPeers.of(this).onFound = () => this.view.coverage.happened("starved leader awaited")
-    setLevel(this, readFirstLevel(options))
+    this.network.starvedPeers.onFound = () => this.view.coverage.happened("starved leader awaited")
     const names = Array.from({ length: options.nodes ?? 3 }, (_, i) => `n${i + 1}`)
     const isFounded = options.begin !== "joined"
     for (const name of names) {
@@ -374,7 +372,7 @@ export class SimCluster<App = never> {
 
   /** The initial config entry of `founded` nodes, as entry 1 of term 1. */
   foundingEntry(voters: ReadonlyArray<string>): LogEntry {
-    return foundingEntry(voters, this.network.announced, readProgramLevel(this))
+    return foundingEntry(voters, this.options.stored)
   }
 
   private found(names: ReadonlyArray<string>): void {

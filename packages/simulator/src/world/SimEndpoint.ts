@@ -16,6 +16,7 @@ import {
   type NodeId,
   NoLeader,
   type OpenTransport,
+  ownFeatures,
   type PeerIdentity,
   type PeerStanding,
   type PeerTraffic,
@@ -23,12 +24,8 @@ import {
   type Timing
 } from "@distkv/core"
 import { Effect, type Scope } from "effect"
-import { ClosedLinks } from "./ClosedLinks.ts"
-import { readProgramLevel } from "./Levels.ts"
-import { SilentLinks } from "./SilentLinks.ts"
 import type { SimHost } from "./SimHost.ts"
 import type { SimNetwork } from "./SimNetwork.ts"
-import { StarvedPeers } from "./StarvedPeers.ts"
 
 /** The identity that a node announces when it opens a connection. */
 export interface Speaker {
@@ -97,7 +94,7 @@ class OpenEndpoint implements Endpoint {
     this.linkClosed = linkClosed
     // Each process starts at a random id, so that late answers to a previous process match no call.
     this.nextCall = firstCallId + host.random.int(0, 2 ** 40)
-    if (timing !== undefined) StarvedPeers.of({ network }).open(this, timing)
+    if (timing !== undefined) network.starvedPeers.open(this, timing)
     this.dial()
   }
 
@@ -150,7 +147,7 @@ class OpenEndpoint implements Endpoint {
   }
 
   get port(): OpenTransport {
-    const starvedPeers = StarvedPeers.of({ network: this.network })
+    const starvedPeers = this.network.starvedPeers
     return {
       address: this.address,
       send: (to, message, claim) => {
@@ -165,10 +162,10 @@ class OpenEndpoint implements Endpoint {
       setClusterId: (clusterId) => void (this.clusterId = clusterId),
       links: () => this.links(),
       traffic: () => this.traffic(),
-      features: (id) => this.network.featuresBetween(this.identity.nodeId, id),
-      level: (id) => readProgramLevel({ network: this.network }, id),
+      features: () => ownFeatures,
+      level: (id) => this.network.levels.of(id),
       isStarved: (id) => starvedPeers.isStarved(this, id),
-      silentMs: (id) => SilentLinks.of({ network: this.network }).measure(this, id, this.heardAt.get(id) ?? 0),
+      silentMs: (id) => this.network.silentLinks.measure(this, id, this.heardAt.get(id) ?? 0),
       call: (address, command, remainingMs) => this.call(address, command, remainingMs)
     }
   }
@@ -255,6 +252,6 @@ export const openEndpoint = (
     (endpoint) =>
       Effect.sync(() => {
         network.unregister(endpoint)
-        ClosedLinks.of({ network }).closeAll(identity.nodeId)
+        network.closedLinks.closeAll(identity.nodeId)
       })
   ).pipe(Effect.map((endpoint) => endpoint.port))

@@ -11,7 +11,6 @@ import {
   type Introduction,
   laneOf,
   type NodeId,
-  ownFeatures,
   type PeerMessage,
   removedNotice,
   type Transport
@@ -19,7 +18,7 @@ import {
 import { crc32 } from "node:zlib"
 import { ClosedLinks } from "./ClosedLinks.ts"
 import type { CrashPoint } from "./CrashPoint.ts"
-import { readProgramLevel } from "./Levels.ts"
+import { Levels } from "./Levels.ts"
 import { type LinkState, makeLinkState } from "./LinkState.ts"
 import { messageText } from "./MessageText.ts"
 import {
@@ -69,10 +68,10 @@ export class SimNetwork {
   filter: ((packet: Packet) => PacketFate) | null = null
   /** The packets held by the filter, in order. */
   held: Array<Packet> = []
-  /** The features that every node announces. */
-  announced: number
-  /** The features that single nodes lack. They neither announce them, nor see them in others. */
-  readonly lacking = new Map<NodeId, number>()
+  readonly levels: Levels = new Levels()
+  readonly closedLinks: ClosedLinks
+  readonly silentLinks: SilentLinks
+  readonly starvedPeers: StarvedPeers
   private readonly observer: NetworkObserver | null
   private readonly links = new Map<string, LinkState>()
   private readonly endpoints = new Map<NodeId, Endpoint>()
@@ -80,18 +79,13 @@ export class SimNetwork {
   private readonly voteless = new Set<string>()
   private readonly random: Prng
 
-  constructor(world: SimWorld, observer: NetworkObserver | null = null, announced = ownFeatures) {
-    this.announced = announced
+  constructor(world: SimWorld, observer: NetworkObserver | null = null) {
     this.world = world
     this.observer = observer
     this.random = world.random.fork("network")
-    ClosedLinks.attach(this, this.endpoints, (from, to) => this.link(from, to))
-    SilentLinks.attach(this, (from, to) => this.link(from, to))
-    StarvedPeers.attach(this, this.endpoints, (from, to) => this.link(from, to))
-  }
-
-  featuresBetween(a: NodeId, b: NodeId): number {
-    return this.announced & ~(this.lacking.get(a) ?? 0) & ~(this.lacking.get(b) ?? 0)
+    this.closedLinks = new ClosedLinks(this, this.endpoints, (from, to) => this.link(from, to))
+    this.silentLinks = new SilentLinks(this, (from, to) => this.link(from, to))
+    this.starvedPeers = new StarvedPeers(this, this.endpoints, (from, to) => this.link(from, to))
   }
 
   /** The transport of one node. Each `open` is a new process. */
@@ -355,7 +349,7 @@ export class SimNetwork {
         from: packet.from,
         incarnation: identity.incarnation,
         publicKey: publicKeyOf(packet.from),
-        level: readProgramLevel({ network: this }, packet.from),
+        level: this.levels.of(packet.from),
         clusterId: speaker.clusterId,
         // Each copy is decoded from its own bytes, as on a real network.
         message: decodeMessage(Uint8Array.from(packet.bytes))

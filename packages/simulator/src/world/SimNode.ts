@@ -22,9 +22,7 @@ import {
 import { Cause, Context, Effect, Exit, type Fiber, Layer, Tracer } from "effect"
 import type { GlobalView } from "../invariants/GlobalView.ts"
 import { applyingMs } from "../invariants/progress/ShortTurns.ts"
-import { ClosedLinks } from "./ClosedLinks.ts"
 import type { CrashPoint } from "./CrashPoint.ts"
-import { readProgramLevel } from "./Levels.ts"
 import type { SimDisk } from "./SimDisk.ts"
 import type { SimHost, SimHostOptions } from "./SimHost.ts"
 import type { SimNetwork } from "./SimNetwork.ts"
@@ -156,7 +154,7 @@ export class SimNode<App = never> {
       Context.add(TurnWork, this.parts.turnWork ?? turnWork / world.slowness),
       Context.add(HistoryFloor, { ms: this.parts.historyFloorMs, bytes: 2 ** 31 }),
       Context.add(Tracer.Tracer, this.parts.tracer ?? Tracer.nativeTracer),
-      Context.add(ProgramLevel, () => readProgramLevel(this.parts, this.id)),
+      Context.add(ProgramLevel, () => this.parts.network.levels.of(this.id)),
       Context.add(EntriesPage, entriesPage),
       Context.merge(this.parts.services?.(host) ?? Context.empty())
     )
@@ -181,7 +179,7 @@ export class SimNode<App = never> {
     this.parts.world.timeline.record(this.parts.world.now, this.id, "loses power")
     host.crash()
     this.disk.crash()
-    ClosedLinks.of(this.parts).crashed(this.id)
+    this.parts.network.closedLinks.crashed(this.id)
     this.finish("down")
   }
 

@@ -57,7 +57,7 @@ export interface StateCopy {
   readonly past: MemoryPast
 }
 
-/** An event as a store of the first release keeps it. */
+/** An event as a minimal store keeps it. */
 const firstReleaseEvent = ({ entry, historyBytes, key, position, previous, revision }: HistoryEvent): HistoryEvent => {
   if (previous === null) return { revision, position, key, entry, previous, historyBytes }
   const { createRevision, leaseId, modRevision, version } = previous
@@ -66,9 +66,9 @@ const firstReleaseEvent = ({ entry, historyBytes, key, position, previous, revis
 }
 
 export class SimState {
-  /** False for a store that was written for the first release: it cannot read the past. */
+  /** False for a minimal store: it cannot read the past. */
   keepsPast = true
-  /** False for a store that was written for the second release: it neither counts nor copies the past. */
+  /** False for a store that neither counts nor copies the past. */
   copiesPast: boolean
   /** Undefined for a store without an index of expiring keys, as in the first three releases. */
   readonly expiry: ExpiryIndex | undefined

@@ -3,8 +3,7 @@
  * A node knows only what last arrived over a link. That stays while the peer is frozen or cut off, until the link
  * closes or has been silent for too long.
  *
- * Pings draw no random numbers, and begin only with a shortage, so that they change no run without one. They are kept
- * beside the network, because the type of that is released.
+ * Pings draw no random numbers, and begin only with a shortage, so that they change no run without one.
  */
 import type { NodeId, Timing } from "@distkv/core"
 import type { LinkState } from "./LinkState.ts"
@@ -36,8 +35,6 @@ interface Process {
   isTicking: boolean
 }
 
-const byNetwork = new WeakMap<SimNetwork, StarvedPeers>()
-
 export class StarvedPeers {
   /** Called whenever a node asks about a peer, and is told that it is starved. */
   onFound: () => void = () => {}
@@ -46,18 +43,10 @@ export class StarvedPeers {
   private readonly link: FindLink
   private readonly processes = new WeakMap<Endpoint, Process>()
 
-  private constructor(network: SimNetwork, endpoints: ReadonlyMap<string, Endpoint>, link: FindLink) {
+  constructor(network: SimNetwork, endpoints: ReadonlyMap<string, Endpoint>, link: FindLink) {
     this.network = network
     this.endpoints = endpoints
     this.link = link
-  }
-
-  static attach(network: SimNetwork, endpoints: ReadonlyMap<string, Endpoint>, link: FindLink): void {
-    byNetwork.set(network, new StarvedPeers(network, endpoints, link))
-  }
-
-  static of({ network }: { readonly network: SimNetwork }): StarvedPeers {
-    return byNetwork.get(network)!
   }
 
   open(endpoint: Endpoint, timing: Timing): void {

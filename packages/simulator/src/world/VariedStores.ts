@@ -5,7 +5,7 @@ import type { SimNode } from "./SimNode.ts"
 /** Part of the runs with each difference, and part of the nodes in a run that have an old store. */
 const share = { runs: 0.3, nodes: 0.4 }
 
-/** Some nodes have a store that was written for the first release, which cannot read the past. */
+/** Some nodes have a minimal store, which cannot read the past. */
 const mixStores = (random: Prng, nodes: ReadonlyArray<SimNode>): void => {
   if (!random.chance(share.runs)) return
   for (const { disk } of nodes) disk.state.keepsPast = !random.chance(share.nodes)

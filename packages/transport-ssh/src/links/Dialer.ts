@@ -59,7 +59,7 @@ const openLanes = (client: ssh2.Client, connection: PeerConnection, { events, pu
   try {
     if (purpose === "link") {
       client.forwardOut("raft", 0, raftLane.host, raftLane.port, opened("raft"))
-      // The link works without these lanes, which older versions do not have.
+      // The link works without these lanes. A peer without Redis refuses the second.
       for (const { host, port } of events.takeLane === undefined ? [bulkLane] : [bulkLane, serviceLane]) {
         client.forwardOut(host, 0, host, port, (error, channel) => {
           if (error === undefined) connection.attach(host, channel)

@@ -326,7 +326,7 @@ export class Links {
     peer.link = connection
     peer.isDown = false
     peer.features = connection.peer.features ?? 0
-    peer.level = connection.peer.level ?? 1
+    peer.level = connection.peer.level ?? null
     peer.dialer?.connected()
     this.refusals.clear(connection.key.publicKey)
     this.refusals.clear(peer.id)

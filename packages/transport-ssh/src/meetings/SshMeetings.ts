@@ -26,7 +26,7 @@ const ask = (client: Client, request: string, done: (reply: Effect.Effect<string
     client.subsys(meetingSubsystem, (error, channel) => {
       if (error !== undefined) {
         const isRefused = error.message.startsWith("Unable to start subsystem")
-        return done(isRefused ? Effect.fail("it has no secret, or runs a version before 0.3.0") : unanswered)
+        return done(isRefused ? Effect.fail("it has no secret") : unanswered)
       }
       readLine(channel, (line) => done(line === null ? unanswered : Effect.succeed(decodeLine(line))))
       writeLine(channel, request)

@@ -52,7 +52,7 @@ export class Introduction {
     if (proof !== undefined && isAnswerRight(this.macs, { dialer: this.ownKey, acceptor: hostKey }, proof)) return null
     return proof !== undefined || methods.includes(wrongSecretMethod)
       ? "wrong secret: it has none of this node's secrets, or another cluster name. Give all replicas the same"
-      : "it has no secret, or runs a version before 0.3.0"
+      : "it has no secret"
   }
 
   /**

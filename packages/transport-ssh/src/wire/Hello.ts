@@ -18,16 +18,14 @@
  * | … | … | the address |
  * | … | 2 | length of the URL of its HTTP interface, 0 for none |
  * | … | … | the URL |
- * | … | 2 | the level of the program, if it is above 1; following bytes are reserved for later versions and ignored |
+ * | … | 2 | the level of the program; following bytes are reserved for later versions and ignored |
  *
- * The address and everything after it may be missing, as earlier versions do not send them. A node that has a level and
- * no address yet sends an empty one, which all versions take for none.
+ * A node that has no address yet sends an empty one.
  *
  * A second hello on the same lane announces that the node has joined a cluster, or its new address. Nothing else may
  * have changed.
  */
 import { Address, type ClusterId, type Incarnation, type Introduction, NodeId } from "@distkv/core"
-import { toLevelField } from "@distkv/core/internal"
 import { Schema } from "effect"
 
 /** This program's version of frames and messages. */
@@ -41,8 +39,8 @@ export interface Hello {
   readonly highest: number
   readonly purpose: Purpose
   readonly features: bigint
-  /** Absent up to level 1. */
-  readonly level?: number
+  /** 0 if the hello ends before it. */
+  readonly level: number
   /** 16 hexadecimal digits. They differ between runs of the process. */
   readonly run: string
   readonly nodeId: NodeId
@@ -73,9 +71,7 @@ export const encodeHello = (hello: Hello): Buffer => {
   if (hello.clusterId !== null) bytes.write(hello.clusterId, 40, "hex")
   bytes.writeUInt8(name.length, 56)
   name.copy(bytes, fixedBytes)
-  if (hello.introduction === null && hello.level === undefined) return bytes
-  const level = hello.level === undefined ? [] : [encodeU16(hello.level)]
-  return Buffer.concat([bytes, encodeIntroduction(hello.introduction), ...level])
+  return Buffer.concat([bytes, encodeIntroduction(hello.introduction), encodeU16(hello.level)])
 }
 
 const encodeU16 = (value: number): Buffer => {
@@ -91,10 +87,10 @@ const encodeIntroduction = (own: Introduction | null): Buffer =>
   }))
 
 /** Decodes the level behind the two addresses that begin at `at`. */
-const decodeLevel = (bytes: Buffer, at: number): Pick<Hello, "level"> => {
+const decodeLevel = (bytes: Buffer, at: number): number => {
   const skipText = (from: number): number => bytes.length < from + 2 ? Infinity : from + 2 + bytes.readUInt16LE(from)
   const place = skipText(skipText(at))
-  return bytes.length < place + 2 ? {} : toLevelField(bytes.readUInt16LE(place))
+  return bytes.length < place + 2 ? 0 : bytes.readUInt16LE(place)
 }
 
 /** Decodes a node's advertised addresses at `at`; null if they are missing or invalid. */
@@ -130,7 +126,7 @@ export const decodeHello = (frame: Uint8Array): Hello | string => {
     incarnation: bytes.toString("hex", 24, 40) as Incarnation,
     clusterId: flags === 1 ? bytes.toString("hex", 40, 56) as ClusterId : null,
     introduction: decodeIntroduction(bytes, fixedBytes + bytes.readUInt8(56)),
-    ...decodeLevel(bytes, fixedBytes + bytes.readUInt8(56))
+    level: decodeLevel(bytes, fixedBytes + bytes.readUInt8(56))
   }
 }
 

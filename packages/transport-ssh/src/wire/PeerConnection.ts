@@ -291,7 +291,7 @@ export class PeerConnection {
     this.lanes[name].hasClusterId = sent.clusterId !== null
     this.hello = hello
     if (!this.dialled) this.purpose = hello.purpose
-    const { clusterId, incarnation, level = 1, nodeId } = hello
+    const { clusterId, incarnation, level, nodeId } = hello
     const features = Number(hello.features & knowableFeatures)
     this.peer = { nodeId, incarnation, clusterId, publicKey: this.key.publicKey, features, level }
     this.judgeAgain()

@@ -2,8 +2,7 @@
  * Decides when a link needs a ping, and when its peer has been silent for too long.
  *
  * The body of a ping is one byte, the sender's pace: the election timeouts of silence that its peer is to allow. A side
- * announces each new pace, and pings after two fifths of that time, so Raft's heartbeats come first. Releases up to
- * 0.4.0 send no body, ignore ours, and allow one election timeout; they get a ping after every idle tick.
+ * announces each new pace, and pings after two fifths of that time, so Raft's heartbeats come first.
  *
  * A process that is short of CPU time announces the slowest pace, but pings as often as before. One garbage collection
  * would otherwise cost it its links, and seconds for new handshakes.
@@ -19,7 +18,7 @@ const starvedTicks = 10 * ticksPerTimeout
 
 export class Pings {
   #ownPace: number | null = null
-  #peerPace: number | null = null
+  #peerPace = 1
   #sentBytes = 0
   #heardBytes = 0
   #idleTicks = 0
@@ -31,8 +30,8 @@ export class Pings {
     return this.#peerPace === learnerPace
   }
 
-  takePing([pace]: Uint8Array): void {
-    this.#peerPace = pace === undefined ? null : Math.max(1, Math.min(pace, learnerPace))
+  takePing([pace = 1]: Uint8Array): void {
+    this.#peerPace = Math.max(1, Math.min(pace, learnerPace))
   }
 
   /** `ticks` have passed since the last call, which is seldom a whole number. `grace` is in election timeouts. */
@@ -41,14 +40,14 @@ export class Pings {
     const counted = ticks > 1.5 ? 0.75 : Math.min(ticks, 1)
     this.#silentTicks = bytesRead === this.#heardBytes ? this.#silentTicks + counted : 0
     this.#heardBytes = bytesRead
-    return this.#silentTicks > ticksPerTimeout * ((this.#peerPace ?? 1) + grace) - 0.5
+    return this.#silentTicks > ticksPerTimeout * (this.#peerPace + grace) - 0.5
   }
 
   /** The same for the own side. Call `noteSent` after the ping. */
   isDue(bytesWritten: number, ticks: number, pace: number, announced: number = pace): boolean {
     this.#idleTicks = bytesWritten === this.#sentBytes ? this.#idleTicks + ticks : 0
     this.#sentBytes = bytesWritten
-    return announced !== this.#ownPace || this.#idleTicks > (this.#peerPace === null ? 0 : 2 * pace - 0.5)
+    return announced !== this.#ownPace || this.#idleTicks > 2 * pace - 0.5
   }
 
   /** The pace to announce. Call it with every tick. */

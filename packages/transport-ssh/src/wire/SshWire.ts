@@ -12,7 +12,7 @@ export const sshIdent = "distkv"
 /** Raft traffic uses a direct-tcpip channel to this reserved name. Nodes never open a TCP connection for it. */
 export const raftLane = { host: "raft", port: 1 } as const
 
-/** The reserved name of the lane for bulk data. Older versions refuse it, and the link then works without it. */
+/** The reserved name of the lane for bulk data. Until it is open, the link works without it. */
 export const bulkLane = { host: "bulk", port: 1 } as const
 
 /** The lane of `MemberLanes`. A node without that service neither opens nor accepts it, and the link works without. */

@@ -1,5 +1,6 @@
 /** Peers that use ssh2 or plain sockets directly, without the transport. */
 import type { Address, PublicKey } from "@distkv/core"
+import { ownLevel } from "@distkv/core/internal"
 import { Effect, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
 import { connect, createServer, type Server, type Socket } from "node:net"
@@ -156,6 +157,7 @@ export const helloOf = (name: string, changes: Partial<Hello> = {}): Hello => ({
   highest: 1,
   purpose: "link",
   features: 0n,
+  level: ownLevel,
   run: randomBytes(8).toString("hex"),
   nodeId: name as Hello["nodeId"],
   incarnation: Buffer.from(name).toString("hex").padStart(32, "0").slice(-32) as Hello["incarnation"],

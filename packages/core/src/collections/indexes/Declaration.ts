@@ -21,7 +21,6 @@ import { monotonicMs } from "../../domain/Milliseconds.ts"
 import { isTransient } from "../../recipes/Retry.ts"
 import { now, pauseAfter, sleepUntil } from "../../recipes/Store.ts"
 import { invalid } from "../../requests/Checks.ts"
-import { explainOlderNode } from "../../requests/IndexChecks.ts"
 import { outsideOfRun } from "../../requests/slips/FiberCalls.ts"
 import { identifyStore } from "../../requests/StoreIdentity.ts"
 import { warnSparingly } from "../../requests/Warnings.ts"
@@ -43,7 +42,7 @@ const backgroundPauseMs = 5000
 
 /** Lookups have no errors of writes. A declaration that has failed can be repeated, whatever its outcome. */
 const toReadError = (spec: IndexSpec, error: ServiceError): ReadError => {
-  if (error._tag === "InvalidRequest") return explainOlderNode(error)
+  if (error._tag === "InvalidRequest") return error
   if (error._tag === "Shutdown" || error._tag === "StorageFailed" || error._tag === "NoLeader") return error
   return invalid(`${describeIndex(spec)} cannot be declared: ${error.message}`)
 }

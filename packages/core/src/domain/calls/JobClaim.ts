@@ -1,7 +1,7 @@
 /**
  * The last operation of a txn with which a worker gets its jobs: the store chooses due jobs, and claims them.
  *
- * Only our own workers use it. So it is a field beside `then`, and the released unions of operations and responses gain
+ * Only our own workers use it. So it is a field beside `then`, and the public unions of operations and responses gain
  * no member.
  */
 import { Schema } from "effect"

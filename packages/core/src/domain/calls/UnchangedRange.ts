@@ -7,7 +7,7 @@ import { KeyRange } from "../KeyRange.ts"
 import { Revision } from "../Position.ts"
 import { maxTxnEntries, type TxnGuard } from "../Txn.ts"
 
-/** The guard in a call of `txn`. The released type `Guard` omits it, because programs tell its cases apart. */
+/** The guard in a call of `txn`. The public type `Guard` omits it, because programs tell its cases apart. */
 export interface UnchangedRange {
   readonly unchanged: { readonly from: string; readonly to?: string }
   readonly revision: number
@@ -28,8 +28,3 @@ export type UnchangedGuard = typeof UnchangedGuard.Type
 /** The number of entries that these guards make the store look at. */
 export const countGuardedEntries = (guards: ReadonlyArray<TxnGuard | UnchangedGuard>): number =>
   guards.reduce((sum, guard) => guard._tag === "Unchanged" ? sum + guard.count : sum, 0)
-
-export const unchangedRangeLevel = 3
-
-export const unchangedRangeRefusal: string = "a transaction that lists a range and writes needs a version after " +
-  "0.6.0 on all members, and then `distkv upgrade --finish`; nothing was changed"

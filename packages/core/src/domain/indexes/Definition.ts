@@ -4,12 +4,6 @@ import { isKey, Key } from "../Entry.ts"
 import type { IndexShape } from "./IndexKeys.ts"
 import { toCopyKey, toEntryBase } from "./Layout.ts"
 
-/** The level of a cluster from which it has indexes, and their keys are closed to writers. */
-export const indexLevel = 5
-
-export const indexLevelRefusal: string = "indexes need version 0.9.0 or later on all members, and then " +
-  "`distkv upgrade --finish`; nothing was changed"
-
 export const maxIndexFields = 4
 /** The most indexes that cover one key, also through nested prefixes. */
 export const maxIndexesPerKey = 4

@@ -1,6 +1,6 @@
 /**
  * The txn that inspects, declares or drops indexes. It has this field and no other. Only collections and the command
- * line send it, so the released types of the service and of a txn gain no member.
+ * line send it, so the public types of the service and of a txn gain no member.
  */
 import { Schema } from "effect"
 import { Key } from "../Entry.ts"

@@ -19,7 +19,7 @@ export type OverloadReason = (typeof overloadReasons)[number]
 /** The number of refused calls for each reason. */
 export type OverloadCounts = Readonly<Record<OverloadReason | "unknown", number>>
 
-/** `unknown` counts the refusals that a leader of 0.8.0 or older has sent to this node. */
+/** `unknown` counts the errors without a `reason`. */
 export const makeOverloadCounts = (): Record<keyof OverloadCounts, number> => ({
   load: 0,
   cpu: 0,
@@ -35,6 +35,5 @@ export const makeOverloadCounts = (): Record<keyof OverloadCounts, number> => ({
 /** The pause for a call that was shed. Locks and jobs retry by themselves, so a short one would multiply the load. */
 export const shedRetryMs = 2000
 
-/** True if the call was shed. Nodes up to 0.8.0 name no reason, so only their advice of a pause can tell. */
-export const isShedRefusal = (error: { readonly reason?: OverloadReason; readonly retryAfterMs: number }): boolean =>
-  error.reason === undefined ? error.retryAfterMs === shedRetryMs : error.reason === "load"
+/** True if the call was shed. */
+export const isShedRefusal = (error: { readonly reason?: OverloadReason }): boolean => error.reason === "load"

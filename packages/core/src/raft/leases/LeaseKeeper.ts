@@ -14,7 +14,6 @@
  * - Nothing ends during a transfer of leadership, since the successor knows of no keep-alives.
  */
 import { DeadlineExceeded } from "../../DistKvError.ts"
-import { hasFeature } from "../../domain/Membership.ts"
 import type { LogIndex, Term } from "../../domain/Position.ts"
 import { isCounting } from "../../store/commands/GuardedTxn.ts"
 import { clockGrainMs, windowGrainMs } from "../../store/tables/Attachment.ts"
@@ -320,10 +319,7 @@ export class LeaseKeeper {
   }
 
   private writeNotes(): void {
-    const { membership, parts: { permit } } = this.node
-    // Older members would acknowledge long locks without waiting for their upload.
-    const awaitsUploads = permit?.isNeeded === true && hasFeature(membership, "level")
-    this.log.notes.write("uploads", awaitsUploads ? [shortLeaseMs] : null)
+    this.log.notes.write("uploads", this.node.parts.permit?.isNeeded === true ? [shortLeaseMs] : null)
     this.downtime?.note(this.clock)
     noteUpgrade(this.node, this.log.notes)
   }

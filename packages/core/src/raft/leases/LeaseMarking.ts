@@ -12,8 +12,6 @@
  *   adds only time since its own election.
  */
 import { type LeaseId, maxLeasesAtOnce } from "../../domain/Lease.ts"
-import { levelOf } from "../../domain/Membership.ts"
-import { leaseMarksLevel } from "../../store/tables/LeaseMarks.ts"
 import type { LeaderLog } from "../log/LeaderLog.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { mayServe } from "./Permit.ts"
@@ -66,11 +64,10 @@ export class LeaseMarking {
 
   /** Takes over a lease that this leader has not heard of. Returns how much of its ttl has certainly passed. */
   takeOver(id: LeaseId): number {
-    const { machine, membership } = this.node
-    const ageMs = machine.tables.leaseMarks.findAge(id)
+    const ageMs = this.node.machine.tables.leaseMarks.findAge(id)
     // Both ends of the age were rounded down.
     if (ageMs !== undefined) return Math.max(0, ageMs - 1)
-    if (levelOf(membership) >= leaseMarksLevel) this.toMark.add(id)
+    this.toMark.add(id)
     return 0
   }
 

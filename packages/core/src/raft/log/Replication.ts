@@ -105,10 +105,9 @@ export class Replication {
   }
 
   /** The follower `id` tells what its watches wait for. */
-  reported(id: NodeId, { watched, watches }: PeerMessageOf<"LinkReport">): void {
+  reported(id: NodeId, { watched }: PeerMessageOf<"LinkReport">): void {
     const progress = this.progress.get(id)
     if (progress === undefined) return
-    progress.watches = watches === true
     if (watched !== undefined && watched.length > 0 && !Equal.equals(watched, progress.watched)) {
       // Earlier entries were not compared with these ranges.
       progress.awaitCommit(this.node.commit)
@@ -287,8 +286,8 @@ export class Replication {
   }
 
   /** True if a caller or a watch on this follower waits for a commit that no append has announced yet. */
-  private owesCommit({ awaited, awaitedFrom, refused, told, watches }: Progress): boolean {
-    return told < this.node.commit && (watches || (told < awaited && awaitedFrom <= this.node.commit)) && !refused
+  private owesCommit({ awaited, awaitedFrom, refused, told }: Progress): boolean {
+    return told < this.node.commit && told < awaited && awaitedFrom <= this.node.commit && !refused
   }
 
   private sendNew(id: NodeId, progress: Progress): boolean {

@@ -4,10 +4,9 @@
  * Invariant: a member is released only if it votes in no membership that can still be committed. No leader promotes it
  * afterwards, because each needs a report of its own term for that, which says that the member closes.
  *
- * A member waits for its reply, also in version 0.4.0. So a leader that may shrink the voters (`rules/Shrinking.ts`)
+ * A member waits for its reply. So a leader that may shrink the voters (`rules/Shrinking.ts`)
  * withholds it until the close is noted in the membership, and the others have a quorum without that member.
  */
-import { feature } from "../../domain/Features.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import { type Membership, voterIds } from "../../domain/Membership.ts"
 import type { Replication } from "../log/Replication.ts"
@@ -98,7 +97,7 @@ export class Departures implements DepartureView {
   reply(to: NodeId, isSettled: boolean): void {
     const { node } = this
     this.unanswered.delete(to)
-    if (!this.isLeaving(to) || ((node.parts.transport.features(to) ?? 0) & feature.placement) === 0) return
+    if (!this.isLeaving(to)) return
     if (this.mustStay(to)) return void this.unanswered.add(to)
     const released = isSettled && !mayVote(node, to)
     node.send(to, { _tag: "LeavingReply", term: node.term, closing: this.closing, released })

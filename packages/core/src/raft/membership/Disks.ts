@@ -21,7 +21,7 @@ export const noteDisk = ({ membership, replica }: NodeState, id: NodeId, disk: D
   }
 }
 
-/** Undefined if the member has told none, as those up to version 0.6.0. */
+/** Undefined if the member has told none. */
 export const findDisk = ({ id: own, replica }: NodeState, id: NodeId): DiskKind | undefined =>
   id === own ? replica?.disk : replica?.disks.get(id)
 

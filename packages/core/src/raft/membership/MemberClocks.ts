@@ -15,31 +15,23 @@ export interface MemberClocks {
   readonly latest: number
 }
 
-/** True if this node and a peer of this level both know `upgradeWallMs`. Older leaders close the connection at it. */
-const sharesClocks = ({ parts }: NodeState, level: number): boolean => Math.min(level, parts.level()) >= 3
+/** The part of a follower's report that tells its clock. */
+export const reportClock = ({ membership, parts }: NodeState): { readonly upgradeWallMs?: number } =>
+  levelOf(membership) < parts.level() ? { upgradeWallMs: parts.wallClock() } : {}
 
-/** The part of a follower's report that tells its clock. It is empty if the transport tells no levels. */
-export const reportClock = (node: NodeState, leader: NodeId): { readonly upgradeWallMs?: number } => {
-  const { membership, parts } = node
-  const isWanted = levelOf(membership) < parts.level() && sharesClocks(node, parts.transport.level?.(leader) ?? 1)
-  return isWanted ? { upgradeWallMs: parts.wallClock() } : {}
+/** Takes the clock from a follower's report. One without a clock is from before that follower's upgrade. */
+export const takeClock = (node: NodeState, from: NodeId, { upgradeWallMs }: PeerMessageOf<"LinkReport">): void => {
+  if (upgradeWallMs === undefined) node.reportedClocks.delete(from)
+  else node.reportedClocks.set(from, upgradeWallMs - node.now)
 }
 
-/** Takes the clock from a follower's report, or notes that this follower cannot tell it. */
-export const takeClock = (node: NodeState, from: NodeId, report: PeerMessageOf<"LinkReport">): void => {
-  const { level = 1, upgradeWallMs } = report
-  if (!sharesClocks(node, level)) node.reportedClocks.delete(from)
-  else node.reportedClocks.set(from, upgradeWallMs === undefined ? null : upgradeWallMs - node.now)
-}
-
-/** Reads the clocks of the members that have these levels. Null until all have reported that are new enough. */
-export const readMemberClocks = (node: NodeState, levels: ReadonlyMap<NodeId, number>): MemberClocks | null => {
+/** Reads the clocks of this node and of these other members. Null until all have reported. */
+export const readMemberClocks = (node: NodeState, others: ReadonlyArray<NodeId>): MemberClocks | null => {
   const times = [node.parts.wallClock()]
-  for (const [id, level] of levels) {
-    if (id === node.id || !sharesClocks(node, level)) continue
+  for (const id of others) {
     const offset = node.reportedClocks.get(id)
     if (offset === undefined) return null
-    if (offset !== null) times.push(Math.floor(node.now + offset))
+    times.push(Math.floor(node.now + offset))
   }
   return { earliest: Math.min(...times), latest: Math.max(...times) }
 }

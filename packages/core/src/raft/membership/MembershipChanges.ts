@@ -20,7 +20,7 @@ import { isFleetingAmongLasting } from "./Disks.ts"
 import type { LeadershipTransfer } from "./LeadershipTransfer.ts"
 import { stopOlderMembers } from "./OlderPeers.ts"
 import { describeNonVoter, PromotionCheck } from "./PromotionCheck.ts"
-import { finishUpgrade, raiseFeatures } from "./Upgrade.ts"
+import { finishUpgrade, raiseToFloor, raiseWhenDue } from "./Upgrade.ts"
 import { expectedVoters, Upkeep } from "./Upkeep.ts"
 
 /** The commands that change the membership. */
@@ -145,7 +145,7 @@ export class MembershipChanges {
       this.replication.dismiss()
       if (!this.node.isVoter) return true
     }
-    if (mayBegin && !isChanging) {
+    if (mayBegin && !isChanging && !this.append(raiseToFloor(this.node), null)) {
       while (this.queue.length > 0 && this.underWay === null && !this.awaitsVoters(this.queue[0]!)) this.next()
       if (this.underWay === null) this.bindNext()
       const urgent = this.underWay === null ? this.upkeep.hurry() : null
@@ -169,7 +169,7 @@ export class MembershipChanges {
     this.upkeep.count()
     if (!mayBegin || this.node.memberships.isChanging) return
     if (this.append(stopOlderMembers(this.node, (id) => this.replication.match(id)), null)) return
-    if (!this.keepVoters(joining) && !this.append(raiseFeatures(this.node), null)) this.relocateNext()
+    if (!this.keepVoters(joining) && !this.append(raiseWhenDue(this.node), null)) this.relocateNext()
   }
 
   /** Keeps the expected number of voters. If there is none, every member that is joining becomes one. */

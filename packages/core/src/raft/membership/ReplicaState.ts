@@ -39,8 +39,8 @@ export interface ReplicaState extends ReplicaSettings {
   reasonsToLeave: number
   /** The voters whose note as closed was found outdated during this close (`replicas/NeededVote.ts`). */
   returned: ReadonlyArray<string>
-  /** The last leader that was told of that: its term, and the first and last time (milliseconds, monotonic). */
-  told: { readonly term: Term; readonly at: number; readonly lastAt: number } | null
+  /** The last leader that was told of that: its term, and the last time (milliseconds, monotonic). */
+  told: { readonly term: Term; readonly lastAt: number } | null
   /** The latest reply to that. */
   reply: PeerMessageOf<"LeavingReply"> | null
   /** True once the node closes as the last voter of an ephemeral cluster. The membership is then final. */

@@ -1,8 +1,8 @@
 /**
  * Reads and writes two facts that a cluster keeps in its membership: its closed voters, and its predecessors.
  *
- * Each is stored as a tombstone (the record of a removed member) that matches no node, because version 0.4.0 refuses a
- * membership with a new field, but keeps tombstones and shows them nowhere. Only this file knows that form.
+ * Each is stored as a tombstone (the record of a removed member) that matches no node. Only
+ * this file knows that form.
  */
 import { Schema } from "effect"
 import { ClusterId, type NodeId, type PublicKey } from "../../domain/Identity.ts"

@@ -5,7 +5,7 @@
  * round of contact that began after the change was planned, and keeps up with the log.
  */
 import type { NodeId } from "../../domain/Identity.ts"
-import { hasFeature, type Membership } from "../../domain/Membership.ts"
+import type { Membership } from "../../domain/Membership.ts"
 import type { Replication } from "../log/Replication.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { type Change, forget, promote, standBy } from "../rules/Reconfiguration.ts"
@@ -26,7 +26,7 @@ interface Silence {
 
 /** The number of voters that this node keeps as leader; null if it keeps none. */
 export const expectedVoters = ({ membership, replica }: NodeState): number | null =>
-  replica === null || !hasFeature(membership, "upkeep") ? null : replica.expect ?? membership.upkeep?.expect ?? null
+  replica === null ? null : replica.expect ?? membership.upkeep?.expect ?? null
 
 /** The members that this node is connected to, including itself. */
 export const listConnected = ({ id, parts }: NodeState): ReadonlySet<NodeId> =>

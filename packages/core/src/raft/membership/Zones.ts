@@ -2,7 +2,7 @@
  * The members' zones. Leaders put them into the membership, so that all members know them, also of those who are down.
  */
 import type { NodeId } from "../../domain/Identity.ts"
-import { hasFeature, type Membership } from "../../domain/Membership.ts"
+import type { Membership } from "../../domain/Membership.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import type { PromotionCheck } from "./PromotionCheck.ts"
 
@@ -14,7 +14,6 @@ export const findZone = ({ upkeep }: Membership, id: NodeId): string | null =>
 /** All zones, if a member has told this leader of one that the membership lacks; otherwise null. */
 export const findNewZones = (node: NodeState, { reports }: PromotionCheck): Zones | null => {
   const { membership, replica } = node
-  if (!hasFeature(membership, "placement")) return null
   const told = membership.members.map(({ id }) => {
     const report = id === node.id ? replica : reports.get(id)
     return { id, zone: report === undefined ? findZone(membership, id) : report?.zone ?? null }

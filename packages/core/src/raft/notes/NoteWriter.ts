@@ -1,6 +1,5 @@
 /** Changes the notes of `Notes.ts`. A leader calls `write` with each heartbeat until the state has what it wants. */
 import type { Command } from "../../domain/Command.ts"
-import { hasFeature } from "../../domain/Membership.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { type NoteName, type Notes, toNoteCommands } from "./Notes.ts"
@@ -20,8 +19,8 @@ export class NoteWriter {
 
   /** Replaces a note, or removes it with null. It does nothing while an earlier change may not be applied yet. */
   write<Name extends NoteName>(name: Name, numbers: Notes[Name] | null): void {
-    const { machine: { applied, leases }, membership } = this.node
-    if (applied < (this.changedAt.get(name) ?? this.firstIndex) || !hasFeature(membership, "leases")) return
+    const { applied, leases } = this.node.machine
+    if (applied < (this.changedAt.get(name) ?? this.firstIndex)) return
     for (const command of toNoteCommands(leases, name, numbers)) this.changedAt.set(name, this.add(command))
   }
 }

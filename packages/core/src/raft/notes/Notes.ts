@@ -1,12 +1,8 @@
 /**
  * Notes are a few numbers that a leader leaves in the replicated state for its successors.
  *
- * Each is stored as a lease with a fixed id, whose owner is `note` and the numbers. That needs no new format, so it
- * works while a cluster can still be rolled back. Our leaders never end such a lease, and callers do not see it. A
- * leader of 0.4.0 lets it expire at once, which is right, because it would not keep the note true.
- *
- * A leader of 0.5.0 keeps such leases, also those that it does not know. So the note `level`, which must not outlast
- * such a leader, has an owner that begins with `level-note`.
+ * Each is stored as a lease with a fixed id, whose owner is `note` and the numbers. The owner of the note `level`
+ * begins with `level-note` instead. Leaders never let such a lease expire, and callers do not see it.
  *
  * Only this file knows that form. Code that lists, counts or times leases takes them from `withoutNotes`.
  *
@@ -19,9 +15,9 @@ import type { Lease, LeaseObserver, Leases } from "../../store/tables/Leases.ts"
 
 /** The numbers of each note. Wall times are in milliseconds since 1970. */
 export interface Notes {
-  /** All members have had level 1 since this wall time. */
+  /** Only in stored data, where a leader removes it: all members had level 1 since this wall time. */
   readonly upgrade: readonly [since: number]
-  /** All members have had this level, which is above 1, since this wall time. */
+  /** All members have had this level since this wall time. */
   readonly level: readonly [level: number, since: number]
   /** The store had this revision by this wall time. */
   readonly history: readonly [revision: number, at: number]

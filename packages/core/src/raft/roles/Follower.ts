@@ -5,9 +5,7 @@
  * Invariant: an acknowledgement covers only entries that are durable here and known to match the leader's log. That
  * holds for empty and repeated appends too.
  */
-import { feature, toLevelField } from "../../domain/Features.ts"
 import type { NodeId } from "../../domain/Identity.ts"
-import type { LogEntry } from "../../domain/LogEntry.ts"
 import type { Envelope, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogId, LogIndex } from "../../domain/Position.ts"
 import { logStart } from "../../domain/Position.ts"
@@ -20,6 +18,7 @@ import { matchAppend } from "../rules/LogMatching.ts"
 import { findLostInAppend } from "../rules/LostEntries.ts"
 import { RepeatedReports } from "../timing/RepeatedReports.ts"
 import { awaitsStarvedLeader } from "../timing/StarvedLeader.ts"
+import type { WatchedRanges } from "../watches/WatchedRanges.ts"
 import { answerUnled, passOn, takeAnswer } from "../writes/ForwardedRequests.ts"
 import type { NodeMessage } from "./NodeMessage.ts"
 import type { NodeState } from "./NodeState.ts"
@@ -28,25 +27,13 @@ import { answerVote, higherTerm, isForMembers, mayListen, refuseStale, takeRefus
 import { Testimony } from "./StateDigestCheck.ts"
 import type { RoleBehaviour } from "./Turn.ts"
 
-/** Decides if the follower asks its leader to announce commits at once, and not with the next append. */
-export interface CommitInterest {
-  /** The leader has sent these entries. */
-  appended(entries: ReadonlyArray<LogEntry>): void
-  /** True if a report to the leader is needed before it is due. */
-  readonly isUrgent: boolean
-  /** Called for each report. `features` are the leader's. */
-  report(features: number): Pick<PeerMessageOf<"LinkReport">, "watched" | "watches">
-  /** A new term has begun. */
-  reset(): void
-}
-
 /** A shortage of CPU time is reported for so many election timeouts, as long as a leader remembers its own pauses. */
 const starvedTimeouts = 10
 
 export class Follower implements RoleBehaviour {
   private readonly node: NodeState
   private readonly storeClock: Pick<StoreClock, "hear">
-  private readonly watched: CommitInterest
+  private readonly watched: WatchedRanges
   private readonly testimony: Testimony
   /** The highest index up to which this log is known to match the leader's. */
   private matched = 0 as LogIndex
@@ -69,7 +56,7 @@ export class Follower implements RoleBehaviour {
   /** Election timeouts that passed without a campaign because another node would make a better leader. */
   private deferred = 0
 
-  constructor(node: NodeState, storeClock: Pick<StoreClock, "hear">, watched: CommitInterest) {
+  constructor(node: NodeState, storeClock: Pick<StoreClock, "hear">, watched: WatchedRanges) {
     this.node = node
     this.storeClock = storeClock
     this.watched = watched
@@ -227,7 +214,6 @@ export class Follower implements RoleBehaviour {
     if (end > this.matched) this.matched = end
     // Entries beyond this append were not compared with the leader's log (§5.3).
     node.commitTo(Math.min(request.committed, end) as LogIndex)
-    this.watched.appended(entries)
   }
 
   /**
@@ -268,8 +254,7 @@ export class Follower implements RoleBehaviour {
   private reportLinks(): void {
     const { node } = this
     if (node.leader === null || node.leader === node.id || !node.hardStateIsDurable) return
-    const features = node.parts.transport.features(node.leader) ?? 0
-    const space = (features & feature.space) === 0 ? undefined : node.space.report()
+    const space = node.space.report()
     node.space.isNews = false
     this.reportAt = node.now + node.parts.electionTimeout / 2
     if (node.parts.cpu.isStarved) this.starvedUntil = node.now + starvedTimeouts * node.parts.electionTimeout
@@ -282,12 +267,12 @@ export class Follower implements RoleBehaviour {
       // A learner leaves out its slow disk, because a slow voter is better than a missing one.
       full: node.diskSpace.isFull || node.applying.isBehind(1) || (node.isVoter && node.diskSpeed.isSlow),
       ...(withholdsMs(node) > 0 ? { withholdsMs: Math.floor(withholdsMs(node)) } : {}),
-      ...(node.parts.countDowntime && (features & feature.level) !== 0 ? { wallMs: node.parts.wallClock() } : {}),
-      ...(node.now < this.starvedUntil && (features & feature.level) !== 0 ? { starved: true } : {}),
-      ...((features & feature.level) !== 0 ? toLevelField(node.parts.level()) : {}),
-      ...reportClock(node, node.leader),
-      ...this.watched.report(features),
-      ...announce(node, features),
+      ...(node.parts.countDowntime ? { wallMs: node.parts.wallClock() } : {}),
+      ...(node.now < this.starvedUntil ? { starved: true } : {}),
+      level: node.parts.level(),
+      ...reportClock(node),
+      watched: this.watched.report(),
+      ...announce(node),
       ...(space === undefined ? {} : { space })
     }
     // A leader acts on each report of a member that closes or lacks room.

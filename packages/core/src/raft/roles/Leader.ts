@@ -251,7 +251,7 @@ export class Leader implements Leadership, RoleBehaviour {
         this.replication.reported(from, message)
         this.space.reported(from, message.space)
         this.leases.downtime?.reported(from, message.wallMs)
-        node.reportedLevels.set(from, message.level ?? 1)
+        if (message.level !== undefined) node.reportedLevels.set(from, message.level)
         takeClock(node, from, message)
         this.changes.promotion.reported(from, message)
         return this.departures.reply(from, this.log.isSettled)

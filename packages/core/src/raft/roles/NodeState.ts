@@ -30,6 +30,7 @@ import { CommitLag } from "../log/CommitLag.ts"
 import { Durability, type Durable } from "../log/Durability.ts"
 import { lostByLeader } from "../log/LostByLeader.ts"
 import { type RaftLog, spareBytes } from "../log/RaftLog.ts"
+import { LevelFloor } from "../membership/LevelFloor.ts"
 import type { MembershipLog } from "../membership/MembershipLog.ts"
 import { OwnMembership, type OwnMembershipParts } from "../membership/OwnMembership.ts"
 import { PendingChanges } from "../membership/PendingChanges.ts"
@@ -147,11 +148,12 @@ export class NodeState {
   readonly diskSpeed = new DiskSpeed(this)
   /** The levels that followers have reported to this node since it last became the leader. */
   readonly reportedLevels = new Map<NodeId, number>()
-  /** Their wall clocks during an upgrade, each less this node's monotonic clock; null if a report had none. */
-  readonly reportedClocks = new Map<NodeId, number | null>()
+  /** Their wall clocks during an upgrade, each less this node's monotonic clock. */
+  readonly reportedClocks = new Map<NodeId, number>()
   /** Null unless this node leads. */
   leadership: Leadership | null = null
 
+  readonly floor: LevelFloor = new LevelFloor(this)
   readonly applying = new Applying(this)
   readonly receiving: SnapshotReceiving
   readonly election: ElectionTimeout

@@ -60,9 +60,7 @@ export class Progress {
   awaited = 0 as LogIndex
   /** No commit below this index is of use to it. */
   awaitedFrom = 0 as LogIndex
-  /** Its watches wait for entries, so it wants to hear of every commit. */
-  watches = false
-  /** The keys that it watches. Null until it has reported them, which 0.4.0 does not; then nothing is deferred. */
+  /** The keys that it watches. Null until it has reported them; until then nothing is deferred. */
   watched: ReadonlyArray<KeyInterval> | null = null
   /** An append for it waits for the next heartbeat (`Deferral.ts`). */
   isDeferred = false

@@ -9,7 +9,6 @@
  * round trip.
  */
 
-/** The window of a follower without the feature `wideSnapshots`. */
 export const minWindowBytes: number = 128 * 1024
 export const maxWindowBytes: number = 2 * 1024 * 1024
 const piecesPerWindow = 4
@@ -74,10 +73,10 @@ export class SnapshotWindow {
   }
 
   /** The follower has stored all bytes before `offset`. */
-  acknowledged(offset: number, now: number, mayWiden: boolean): void {
+  acknowledged(offset: number, now: number): void {
     while (this.underWay.length > 0 && this.underWay[0]!.end <= offset) {
       this.lastAcknowledged = this.underWay.shift()!
-      this.measure(this.lastAcknowledged, now, mayWiden ? maxWindowBytes : minWindowBytes)
+      this.measure(this.lastAcknowledged, now)
     }
     const { period } = this
     if (now - period.since < periodMs || period.roundTrips.length < piecesPerWindow) return
@@ -88,12 +87,12 @@ export class SnapshotWindow {
     this.period = beginPeriod(now)
   }
 
-  private measure({ at, triedBytes, windowBytes }: SentPiece, now: number, most: number): void {
+  private measure({ at, triedBytes, windowBytes }: SentPiece, now: number): void {
     const { period } = this
     const ms = now - at
     this.leastMs ??= ms
     this.quickestMs = Math.min(this.quickestMs, ms)
-    const justified = Math.min(most, Math.floor(triedBytes * Math.min(2, (this.leastMs + queueMs) / ms)))
+    const justified = Math.min(maxWindowBytes, Math.floor(triedBytes * Math.min(2, (this.leastMs + queueMs) / ms)))
     period.roundTrips.push(ms)
     period.isNarrow &&= windowBytes === minWindowBytes
     period.widest = Math.max(period.widest, justified)

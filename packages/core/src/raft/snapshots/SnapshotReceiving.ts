@@ -170,7 +170,7 @@ export class SnapshotReceiving {
       const isNewer = term > incoming.term || id.last.index > incoming.id.last.index
       if (!isNewer && now - incoming.at < 2 * parts.electionTimeout) return null
     }
-    if (!this.room.make(from, id)) return null
+    if (!this.room.make(id)) return null
     if (offset !== 0 || data.length === 0) {
       this.answer(from, id, 0, "receiving")
       return null

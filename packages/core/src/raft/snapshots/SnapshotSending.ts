@@ -8,11 +8,9 @@
  */
 import type { NodeId } from "../../domain/Identity.ts"
 import type { SnapshotProgress } from "../../domain/MemberReport.ts"
-import { hasFeature } from "../../domain/Membership.ts"
 import type { PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { isSameSnapshot, type SnapshotId } from "../../domain/Snapshot.ts"
-import { mayLackLevel } from "../membership/OlderPeers.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { backOff } from "../rules/BackOff.ts"
 import type { Progress } from "../rules/Progress.ts"
@@ -155,7 +153,7 @@ export class SnapshotSending {
     else if (offset > transfer.acknowledged) {
       // The first reply may tell of bytes from an earlier leader.
       this.progress.get(from)?.count(Math.min(offset - transfer.acknowledged, transfer.window.bytes))
-      transfer.window.acknowledged(offset, node.now, hasFeature(node.membership, "wideSnapshots"))
+      transfer.window.acknowledged(offset, node.now)
       transfer.acknowledged = Math.min(offset, id.bytes)
     } else if (offset < transfer.acknowledged && node.now - transfer.movedAt > node.parts.electionTimeout / 2) {
       // The follower has lost pieces, perhaps in a restart.
@@ -220,7 +218,7 @@ export class SnapshotSending {
     const { node, node: { machine, term } } = this
     const claim = { term, votedFor: node.id, index: 0 as LogIndex }
     const piece = { _tag: "SnapshotPiece", term, id, offset, data } as const
-    const termStarts = acknowledged > 0 || mayLackLevel(node, to)
+    const termStarts = acknowledged > 0
       ? []
       : machine.tables.termStarts.all.filter(({ index }) => index <= id.last.index)
     return node.send(to, termStarts.length === 0 ? piece : { ...piece, termStarts }, claim)

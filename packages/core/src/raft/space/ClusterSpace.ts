@@ -111,7 +111,7 @@ export class ClusterSpace {
     for (const { id, standing } of membership.members) {
       if (standing === "voter") voters++
       if (standing === "learner" || !replication.isLive(id, parts.electionTimeout)) continue
-      // A member that tells nothing has no limit, or runs an older version.
+      // A member that tells nothing has no limit.
       const report = id === node.id ? own : reports.get(id) ?? { ...own, room: Number.POSITIVE_INFINITY }
       leastRoom = Math.min(leastRoom, report.room)
       if (standing !== "voter") continue

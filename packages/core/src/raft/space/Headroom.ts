@@ -7,7 +7,7 @@
  *
  * Only the leader sees the bursts of all processes, so it tells the writes apart by their content: a cached value
  * begins with five bytes of white space, and a new job has the keys of a queue. A field in the record would change
- * every protocol, and users choose the prefixes. The cache writes of 0.4.0 have no mark, and count as ordinary keys.
+ * every protocol, and users choose the prefixes.
  */
 import { StorageFull } from "../../DistKvError.ts"
 import type { NodeState } from "../roles/NodeState.ts"

@@ -6,8 +6,6 @@
  *
  * Invariant: without a state, a node takes no entries, so that this remains true. It serves no reads either.
  */
-import { feature } from "../../domain/Features.ts"
-import type { NodeId } from "../../domain/Identity.ts"
 import type { LogId } from "../../domain/Position.ts"
 import { isSameSnapshot, type SnapshotId } from "../../domain/Snapshot.ts"
 import type { NodeState } from "../roles/NodeState.ts"
@@ -41,7 +39,7 @@ export class SnapshotRoom {
   }
 
   /** Returns true if the snapshot may be received now. This node must lack its last entry. */
-  make(from: NodeId, id: SnapshotId): boolean {
+  make(id: SnapshotId): boolean {
     const { diskSpace: { isFull, left, state }, machine, parts, receiving } = this.node
     if (state === null) {
       return left === null || (!isFull && shareWithFile * id.bytes <= left) ? this.accept(0) : this.refuse(id)
@@ -51,9 +49,7 @@ export class SnapshotRoom {
     // The old log goes too, but only after the install. Until then, a quarter of the reserve makes up for it.
     const alone = state.freeBytes + state.reusableBytes - state.reserveBytes * 3 / 4 + state.lentBytes + state.usedBytes
     const isPromising = (room: number) => this.isPromising(room / id.bytes)
-    // An older leader would go on sending entries if its log has them.
-    const mayDiscard = parts.snapshots.discard !== undefined && machine.checkpointed > 0 &&
-      ((parts.transport.features(from) ?? 0) & feature.space) !== 0
+    const mayDiscard = parts.snapshots.discard !== undefined && machine.checkpointed > 0
     if (this.discardedFor === null && (!mayDiscard || (beside >= id.bytes && isPromising(beside)))) {
       return isPromising(beside) ? this.accept(beside / id.bytes) : this.refuse(id)
     }

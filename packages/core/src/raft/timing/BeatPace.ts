@@ -53,7 +53,7 @@ export class BeatPace {
     if (log.totalBytes - this.logBytes > quietBytes) return false
     for (const { contactAt, match, round, watched } of progress.values()) {
       if (now - contactAt >= downAfter * parts.electionTimeout) continue
-      // A follower of 0.4.0 reports no ranges. Its watches and reads may wait for a heartbeat.
+      // Until a follower has reported its ranges, its watches and reads may wait for a heartbeat.
       if (round < this.round || match < this.last || watched === null) return false
     }
     return true

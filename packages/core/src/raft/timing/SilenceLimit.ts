@@ -5,15 +5,12 @@
  * Invariant (I262): the limit covers the time until the next append. So a leader that has named a short one skips a
  * heartbeat only if all voters have just got an append. It names no limit if a needless election is likely or costly.
  */
-import { levelOf, voterIds } from "../../domain/Membership.ts"
+import { voterIds } from "../../domain/Membership.ts"
 import { maxSilenceLimitMs } from "../../domain/PeerMessage.ts"
 import type { Replication } from "../log/Replication.ts"
-import { mayLackLevel } from "../membership/OlderPeers.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { majority } from "../rules/Quorum.ts"
 
-/** Below this level, each new leader would lengthen all leases (`leases/LeaseMarking.ts`). */
-const leastLevel = 5
 /** A leader allows for a pause of its own: this share of the election timeout, and at least one long GC, … */
 const pause = { share: 0.22, leastMs: 100 }
 /** … or this many times its longest recent one. The same factor applies to round trips. */
@@ -58,16 +55,14 @@ export class SilenceLimit {
 
   /** Called with every heartbeat, before it is sent. */
   beat(): void {
-    const { node, node: { now, parts } } = this
+    const { now, parts } = this.node
     if (this.limitMs > 0) this.namedUntil = now + parts.electionTimeout
     this.isShort = this.hasCalls(now) || parts.quietHeartbeat < 2 * parts.heartbeat
     const roundTripMs = this.findRoundTrip()
     this.noteRoundTrip(roundTripMs)
     const ms = this.mayName ? Math.ceil(this.findLimit(roundTripMs)) : Infinity
     this.limitMs = ms < Math.min(parts.electionTimeout, maxSilenceLimitMs) ? ms : 0
-    for (const [id, progress] of this.replication.progress) {
-      progress.silenceLimitMs = this.limitMs === 0 || mayLackLevel(node, id) ? 0 : this.limitMs
-    }
+    for (const progress of this.replication.progress.values()) progress.silenceLimitMs = this.limitMs
   }
 
   private hasCalls(now: number): boolean {
@@ -92,8 +87,8 @@ export class SilenceLimit {
   }
 
   private get mayName(): boolean {
-    const { diskSpeed, machine, parts, suspicion } = this.node
-    if (levelOf(machine.membership) < leastLevel || parts.clockDrift !== null) return false
+    const { diskSpeed, parts, suspicion } = this.node
+    if (parts.clockDrift !== null) return false
     if (parts.cpu.isStarved || diskSpeed.isWritingBulk || suspicion.isRecent) return false
     return ![...this.replication.progress.values()].some(this.getsSnapshot)
   }

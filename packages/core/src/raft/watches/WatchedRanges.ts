@@ -36,6 +36,14 @@ export class WatchedRanges {
     this.watches = watches
   }
 
+  /** A new term has begun. */
+  reset(): void {
+    this.reported = []
+    this.added = 0
+    this.size = 0
+  }
+
+  /** True if a report is needed before it is due. */
   get isUrgent(): boolean {
     return this.reported !== allKeys && this.added !== this.watches.intervalsAdded
   }

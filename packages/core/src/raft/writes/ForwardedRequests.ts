@@ -4,8 +4,9 @@
  */
 import { NoLeader, Overloaded } from "../../DistKvError.ts"
 import type { NodeId } from "../../domain/Identity.ts"
+import { isBelowFloor } from "../../domain/Membership.ts"
 import type { AdminResult, Envelope, PeerMessageOf } from "../../domain/PeerMessage.ts"
-import { refuseOlderJoiner, refuseUnknownCommand, toReadableError } from "../membership/OlderPeers.ts"
+import { refuseOlderJoiner } from "../membership/OlderPeers.ts"
 import type { Administer, NodeMessage } from "../roles/NodeMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { deadlineOfPeer, distrust, forwardParked, maxHops, refuseForward, takeForwardReply } from "./Forwarding.ts"
@@ -20,8 +21,9 @@ export const passOn = (node: NodeState): void => {
   if (leader === null || leader === node.id || node.ownMembership.refused === "removed") return
   if (node.reads.wantsQuestion) askReadIndex(node, leader)
   if (node.writes.forwarded.mayBeLost) askAfterLoss(node, leader)
+  if (isBelowFloor(node.membership)) node.floor.ask()
   // Before a snapshot is installed, this node does not see its writes in the log and cannot answer for them.
-  if (node.writes.parkedCount > 0 && !node.receiving.isAwaited) forwardParked(node, leader)
+  else if (node.writes.parkedCount > 0 && !node.receiving.isAwaited) forwardParked(node, leader)
   if (node.changes.waitingCount > 0) {
     for (const request of node.changes.takeWaiting()) passOnAdmin(node, leader, request)
   }
@@ -47,8 +49,6 @@ const passOnAdmin = (node: NodeState, leader: NodeId, request: Administer): void
     const message = `${node.id} cannot follow the leader, because its disk is full; free space, or use another member`
     return request.done({ _tag: "Failed", error: new NoLeader({ message }) })
   }
-  const error = refuseUnknownCommand(node.parts.transport, leader, request.command)
-  if (error !== null) return request.done({ _tag: "Failed", error })
   const id = node.nextRequestId()
   const sent = node.send(leader, {
     _tag: "AdminRequest",
@@ -132,8 +132,7 @@ export const peerRequest = (
 ): Administer | null => {
   const { from } = envelope
   const done = (result: AdminResult) => {
-    const readable = result._tag === "Failed" ? { ...result, error: toReadableError(node, from, result.error) } : result
-    node.send(from, { _tag: "AdminReply", id: request.id, result: readable })
+    node.send(from, { _tag: "AdminReply", id: request.id, result })
     node.parts.transport.flush()
   }
   const { command } = request

@@ -13,13 +13,11 @@
 import { InvalidRequest, OutcomeUnknown, Overloaded, type WriteError } from "../../DistKvError.ts"
 import { commandKind } from "../../domain/Command.ts"
 import type { NodeId } from "../../domain/Identity.ts"
-import { hasFeature } from "../../domain/Membership.ts"
 import { type Envelope, maxCallMs, type PeerMessageOf } from "../../domain/PeerMessage.ts"
 import { isMemberSession, type SessionId } from "../../domain/Position.ts"
 import { sessionOf, unstamped } from "../../formats/RecordCodec.ts"
 import { kindOf, putSession } from "../../formats/RecordHeader.ts"
-import { encodeCommand, flawOfLevel, forwardedCommand, missingFeature } from "../../store/Commands.ts"
-import { toReadableError } from "../membership/OlderPeers.ts"
+import { encodeCommand, forwardedCommand } from "../../store/Commands.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { mayListen } from "../roles/PeerRules.ts"
 import { type PendingWrite, pendingWrite } from "./PendingWrite.ts"
@@ -73,8 +71,7 @@ const forward = (node: NodeState, leader: NodeId, write: PendingWrite): boolean 
     record: write.record
   }
   const trace = write.trace?.forward(leader, write.attempts + 1)
-  const isTraced = trace !== undefined && hasFeature(node.membership, "traces")
-  const sent = node.send(leader, isTraced ? { ...request, trace } : request)
+  const sent = node.send(leader, trace === undefined ? request : { ...request, trace })
   if (!sent) return false
   node.counters.forwarded++
   if (write.attempts > 0) node.counters.retried++
@@ -192,7 +189,7 @@ export const refuseShed = (node: NodeState, envelope: Envelope): void => {
   if (!node.forwardFilter.accept(from, message.run, message.id)) return
   node.forwardFilter.refuse(from, message.run, message.id)
   const text = `${node.id} has too many unprocessed writes from ${from}; try again later, or write less at once`
-  const error = toReadableError(node, from, new Overloaded({ message: text, reason: "limit", retryAfterMs: 100 }))
+  const error = new Overloaded({ message: text, reason: "limit", retryAfterMs: 100 })
   node.send(from, { _tag: "ForwardReply", id: message.id, result: { _tag: "Refused", error } })
 }
 
@@ -240,7 +237,7 @@ export const forwardedWrite = (
       const result = settlement._tag === "Failed"
         ? settlement.error._tag === "OutcomeUnknown"
           ? { _tag: "Unknown" as const }
-          : { _tag: "Refused" as const, error: toReadableError(node, from, settlement.error) }
+          : { _tag: "Refused" as const, error: settlement.error }
         : settlement
       // Without an entry, as for an empty claim, the sender can only repeat the write if this reply is lost.
       const isUnlogged = result._tag === "Applied" && !write.hasEntry && write.attempts === 0
@@ -271,12 +268,6 @@ const flawOfForwarded = (
 ): InvalidRequest | null => {
   const command = forwardedCommand(record, node.parts.limits.valueBytes)
   if (command === null) return new InvalidRequest({ message: "the forwarded record is not a valid command" })
-  const feature = missingFeature(command, node.membership)
-  if (feature !== null) {
-    return new InvalidRequest({ message: `not every member of the cluster supports this call yet (${feature})` })
-  }
-  const flaw = flawOfLevel(command, node.membership)
-  if (flaw !== null) return new InvalidRequest({ message: flaw })
   const session = sessionOf(record)
   const isOpening = command._tag === "OpenSession" && session === 0
   if (hops > 1 || command._tag === "Seal" || (session === 0 && !isOpening)) return null

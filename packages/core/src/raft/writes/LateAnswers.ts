@@ -4,7 +4,6 @@
  * more.
  */
 import { NoLeader, Overloaded } from "../../DistKvError.ts"
-import { feature } from "../../domain/Features.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
@@ -16,8 +15,6 @@ const askedAtOnce = 4096
 /** Asks the leader about the unanswered writes whose `askAt` is at most `dueBy`. */
 const ask = (node: NodeState, leader: NodeId, dueBy: number): void => {
   const { now, parts, term, writes } = node
-  // An older version would close the connection on an unknown message type.
-  if (((parts.transport.features(leader) ?? 0) & feature.inquiries) === 0) return
   const due: Array<PendingWrite> = []
   for (const write of writes.forwarded.all()) if (write.askAt <= dueBy && write.term === term) due.push(write)
   while (due.length > 0) {
@@ -51,15 +48,22 @@ export const answerInquiry = (
   }
 }
 
+/** Refuses all waiting writes with the error on which a client tries another member. */
+const refuseWaiting = ({ writes }: NodeState, message: string): void => {
+  for (const write of writes.waiting) if (!write.isInDoubt) writes.refuse(write, new NoLeader({ message }))
+}
+
 /** Refuses waiting writes that could not be answered before their deadlines. */
 export const refuseLate = (node: NodeState): void => {
-  const { now, parts, receiving, writes } = node
+  const { floor: { obstacle }, now, parts, receiving, writes } = node
+  if (obstacle !== null) return refuseWaiting(node, `${obstacle}. Nothing was written; try another member`)
   if (receiving.isAwaited) {
     // A small snapshot is installed in a moment.
     if (now - receiving.incoming!.since < parts.electionTimeout) return
-    const message = `${node.id} is receiving a snapshot and cannot follow the leader yet; try another member`
-    for (const write of writes.waiting) if (!write.isInDoubt) writes.refuse(write, new NoLeader({ message }))
-    return
+    return refuseWaiting(
+      node,
+      `${node.id} is receiving a snapshot and cannot follow the leader yet; try another member`
+    )
   }
   const answerMs = writes.forwarded.answerTime(now)
   if (answerMs === 0) return

@@ -40,7 +40,7 @@ interface LeaderParts {
   readonly transfer: Pick<LeadershipTransfer, "isUnderWay">
 }
 
-type Node = Pick<NodeState, "closing" | "id" | "machine" | "now" | "parts" | "space" | "writes">
+type Node = Pick<NodeState, "closing" | "floor" | "id" | "machine" | "now" | "parts" | "space" | "writes">
 
 /** The longest expected wait for a follower. Otherwise writes with long timeouts would crowd out all others. */
 const maxFollowerWaitMs = 2000
@@ -59,6 +59,8 @@ const listCauses = (node: Node, leader: LeaderParts): ReadonlyArray<Cause> => {
     { holds: () => transfer.isUnderWay || node.closing || changes.isLeaving },
     // These end with the next measurement of the disk, with the new leader's first commits, or with this turn.
     { holds: () => space.holdsWrites || leases.holdsCalls || log.intake.isSpent },
+    // The leader raises the level once its first entry is committed.
+    { holds: () => !node.floor.isReached },
     {
       holds: () => disks.holdsWrites,
       refusal: {

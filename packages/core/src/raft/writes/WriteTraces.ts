@@ -4,9 +4,9 @@
  * Invariant: tracing only observes. It draws no random number of the node, sets no timer and sends no message.
  */
 import { Tracer } from "effect"
+import { isTraceContext, type TraceContext, traceIdLength } from "../../domain/calls/TraceContext.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { LogId, LogIndex, Term } from "../../domain/Position.ts"
-import { isTraceContext, type TraceContext, traceIdLength } from "../../domain/TraceContext.ts"
 import type { Spans } from "../../Spans.ts"
 
 /** Outcomes that are normal answers of the store, and not errors of a span. */

@@ -6,7 +6,7 @@ import type { LeaseId } from "../../domain/Lease.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
 import type { KeepAliveBatch } from "../../recipes/leases/KeepAliveBatch.ts"
 import type { Calls } from "../Calls.ts"
-import { finishAllLevels } from "../FinishUpgrade.ts"
+import { finishUpgrade } from "../FinishUpgrade.ts"
 import { leastTtl } from "../LeaseCalls.ts"
 import { accessKey } from "./AccessKey.ts"
 import type { KnownTokens } from "./KnownTokens.ts"
@@ -43,7 +43,7 @@ export const addAccess = (
     maxValueBytes: node.state.parts.limits.valueBytes,
     leastTtlMs: leastTtl(node),
     known,
-    finishUpgrade: (options) => finishAllLevels(node, options),
+    finishUpgrade: (options) => finishUpgrade(node, options),
     ownership: (owner) => new Ownership(node, calls, renewals, owner),
     ownerName: (lease) => {
       const owner = node.state.machine.leases.find(lease)?.owner ?? null

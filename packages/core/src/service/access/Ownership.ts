@@ -12,7 +12,6 @@ import { deadlineOf } from "../../requests/Requests.ts"
 import { keyPlaceOf } from "../../requests/SessionChecks.ts"
 import { checkDemand } from "../admission/Shedding.ts"
 import type { Calls } from "../Calls.ts"
-import { awaitFeature } from "../FeatureWait.ts"
 import { makeDirectTxn, txnOver } from "../Txns.ts"
 import { OwnLeases, type UncheckedLeases } from "./OwnLeases.ts"
 import { forbidden } from "./Reach.ts"
@@ -52,13 +51,13 @@ export class Ownership {
     txnOver(makeDirectTxn(this.node, this.calls, this.node.state.parts.limits.valueBytes, this.owner))(txn, options)
 
   readonly openSession: DistKv["Service"]["openSession"] = (options) =>
-    Effect.flatMap(
-      awaitFeature(this.node, "tokens", deadlineOf("call", options)),
-      (left) =>
-        this.calls.write({ _tag: "OpenOwnedSession", owner: this.owner }, left, (outcome, record) =>
-          outcome._tag === "SessionOpened"
-            ? Exit.succeed({ session: `${outcome.session}` })
-            : refusedOutcome(outcome, record))
+    this.calls.write(
+      { _tag: "OpenOwnedSession", owner: this.owner },
+      deadlineOf("call", options),
+      (outcome, record) =>
+        outcome._tag === "SessionOpened"
+          ? Exit.succeed({ session: `${outcome.session}` })
+          : refusedOutcome(outcome, record)
     )
 
   /** True if this node's state already shows that the session is the owner's. That never changes. */

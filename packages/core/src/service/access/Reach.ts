@@ -56,7 +56,7 @@ const denyCollection = (rights: Rights, prefix: string): Denial =>
     ? null
     : outside(rights, `an index needs the right to its whole collection, but ${JSON.stringify(prefix)}`)
 
-/** The store refuses these writes only from level 5 on. */
+/** A range delete passes over the keys of indexes, so the store itself would not refuse it. */
 const denyIndexWrite = (rights: Rights, range: Selection): Denial =>
   rights.prefixes.length > 0 && meetsIndexes(range) ? outside(rights, `a write below "${indexRoot}"`) : null
 

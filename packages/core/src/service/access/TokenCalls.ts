@@ -12,7 +12,7 @@ import { refusedOutcome } from "../../requests/Answers.ts"
 import { invalid } from "../../requests/Checks.ts"
 import { deadlineOf, demandOf } from "../../requests/Requests.ts"
 import type { Calls } from "../Calls.ts"
-import { awaitFeature } from "../FeatureWait.ts"
+import { awaitFloor } from "../FloorWait.ts"
 import { LeaderReports } from "../LeaderReports.ts"
 import type { ToResult } from "../Writes.ts"
 
@@ -76,7 +76,7 @@ export const makeTokenCalls = (node: RaftNode, calls: Calls): TokenCalls => {
   const { machine, parts } = node.state
   const change = <E>(command: Command, options: CallOptions | undefined, toResult: ToResult<void, E>) =>
     Effect.flatMap(
-      awaitFeature(node, "tokens", deadlineOf("call", options)),
+      awaitFloor(node, deadlineOf("call", options)),
       (left) => Effect.andThen(calls.write(command, left, toResult), awaitReplication(node, parts.clock() + left))
     )
   return {

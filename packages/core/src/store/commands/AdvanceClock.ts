@@ -51,7 +51,6 @@ export const advanceClock: Definition<CommandOf<"AdvanceClock">> = {
     }
   },
 
-  featureOf: () => "leases",
   mayChange: ({ most }) => most > 0,
   freesSpace: true
 }

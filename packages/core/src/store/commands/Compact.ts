@@ -27,6 +27,5 @@ export const compact: Definition<CommandOf<"Compact">> = {
     return nothing({ _tag: "Done", revision })
   },
 
-  featureOf: () => "past",
   freesSpace: true
 }

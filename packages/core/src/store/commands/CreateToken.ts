@@ -23,7 +23,5 @@ export const createToken: Definition<CommandOf<"CreateToken">> = {
     if (!tokens.create(applied + 1, token)) return nothing({ _tag: "CompareFailed", revision, current: null })
     tokenChanges.applied()
     return nothing({ _tag: "Done", revision })
-  },
-
-  featureOf: () => "tokens"
+  }
 }

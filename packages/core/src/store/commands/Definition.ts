@@ -4,7 +4,6 @@
  */
 import type { Command } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
-import type { Feature } from "../../domain/Features.ts"
 import type { Membership } from "../../domain/Membership.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import type { ByteReader } from "../../formats/ByteReader.ts"
@@ -48,15 +47,6 @@ export interface Definition<C extends Command> {
   /** True if a node may forward the command for its clients. `session` is 0 outside a session. */
   isForwardable(command: C, maxValueBytes: number, session: number): boolean
   /**
-   * The feature that all members must have before the command may enter the log; null if the first release knows the
-   * command.
-   */
-  featureOf(command: C): Feature | null
-  /** The same for a kind of command of which some need another feature too. */
-  otherFeatureOf?(command: C): Feature | null
-  /** Why the command must not enter the log of a cluster of this level; null if it may. */
-  flawAtLevel?(command: C, level: number): string | null
-  /**
    * The key of the entry in the outcome. A session remembers no entries, so they are looked up again for later copies.
    */
   keyOf(command: C): Key | null
@@ -75,7 +65,6 @@ export interface Definition<C extends Command> {
 /** The common case: a command that clients may use. */
 export const ordinary = {
   isForwardable: (): boolean => true,
-  featureOf: (): Feature | null => null,
   keyOf: (): Key | null => null,
   mayChange: (): boolean => false,
   needsClock: (): boolean => false,

@@ -56,8 +56,6 @@ export const deleteOne: Definition<CommandOf<"Delete">> = {
     return { outcome: outcomeOf(revision, deleted, 1), events }
   },
 
-  featureOf: ({ previous }) => previous === true ? "past" : null,
-
   keyOf: ({ key }) => key,
   mayChange: ({ key }, isOne) => isOne(key),
   freesSpace: true

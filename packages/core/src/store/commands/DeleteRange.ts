@@ -134,7 +134,6 @@ export const deleteRange: Definition<DeleteRange> = {
     }
   },
 
-  featureOf: ({ limit }) => limit === undefined ? null : "limitedDeletes",
   mayChange: () => true,
   freesSpace: true
 }

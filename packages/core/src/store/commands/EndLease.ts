@@ -38,7 +38,6 @@ export const endLease: Definition<CommandOf<"EndLease">> = {
 
   // Only a leader decides that a lease has run out.
   isForwardable: ({ expired }) => !expired,
-  featureOf: () => "leases",
   mayChange: () => true,
   freesSpace: true
 }

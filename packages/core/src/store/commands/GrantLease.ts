@@ -63,7 +63,5 @@ export const grantLease: Definition<CommandOf<"GrantLease">> = {
   read: (reader) => ({ _tag: "GrantLease", ...readGrant(reader) }),
 
   apply: (_view, { revision }, grant, cluster) =>
-    nothing(tryGrant(grant, revision, cluster) ?? { _tag: "Done", revision }),
-
-  featureOf: () => "leases"
+    nothing(tryGrant(grant, revision, cluster) ?? { _tag: "Done", revision })
 }

@@ -8,19 +8,11 @@
  * `TxnParts.ts`. The sizes of its reads of the past may follow (`PastReadSizes.ts`).
  */
 import type { JobClaim } from "../../domain/calls/JobClaim.ts"
-import { countGuardedEntries, unchangedRangeLevel, unchangedRangeRefusal } from "../../domain/calls/UnchangedRange.ts"
-import { wideTxnLevel, wideTxnRefusal } from "../../domain/calls/WideTxn.ts"
+import { countGuardedEntries } from "../../domain/calls/UnchangedRange.ts"
 import { commandKind, type CommandOf, maxTxnOperations, maxWideTxnOperations } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
-import {
-  conflictIn,
-  isAttachingSet,
-  isIncrement,
-  isTimedSet,
-  maxTxnEntries,
-  type TxnOperation
-} from "../../domain/Txn.ts"
+import { conflictIn, isIncrement, isTimedSet, maxTxnEntries, type TxnOperation } from "../../domain/Txn.ts"
 import { ByteReader } from "../../formats/ByteReader.ts"
 import { kindOf, newRecord } from "../../formats/RecordHeader.ts"
 import type { EntryPlan } from "../indexes/EntryPlan.ts"
@@ -162,27 +154,6 @@ export const guardedTxn: Definition<GuardedTxn> = {
     countGuardedEntries(guards) <= maxTxnEntries &&
     [whenHeld, otherwise].every((branch) => conflictIn(branch) === null && branch.every(fits(maxValueBytes))),
 
-  // A program with one of these features has all earlier ones.
-  featureOf: ({ claim, otherwise, pastReads, whenHeld }) =>
-    claim !== undefined
-      ? "level"
-      : whenHeld.some(isIncrement) || otherwise.some(isIncrement)
-      ? "counters"
-      : pastReads === undefined
-      ? "txn"
-      : "measuredTxns",
-  otherFeatureOf: ({ grant, otherwise, whenHeld }) =>
-    grant !== undefined
-      ? "txnGrants"
-      : whenHeld.some(isAttachingSet) || otherwise.some(isAttachingSet)
-      ? "leases"
-      : null,
-  flawAtLevel: (command, level) =>
-    level < wideTxnLevel && isWide(command) ?
-      wideTxnRefusal :
-      level < unchangedRangeLevel && command.guards.some(({ _tag }) => _tag === "Unchanged")
-      ? unchangedRangeRefusal
-      : null,
   mayChange: ({ claim, otherwise, whenHeld }, isOne) =>
     claim !== undefined || whenHeld.some(changes(isOne)) || otherwise.some(changes(isOne)),
   needsClock: (record) => (record[flagsAt]! & (timed | counting)) !== 0,

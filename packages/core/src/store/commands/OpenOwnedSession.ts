@@ -30,7 +30,5 @@ export const openOwnedSession: Definition<CommandOf<"OpenOwnedSession">> = {
     const session = openClientSession(cluster, owner)
     cluster.tables.sessionOwners.add(session, owner)
     return nothing({ _tag: "SessionOpened", revision, session })
-  },
-
-  featureOf: () => "tokens"
+  }
 }

@@ -36,7 +36,7 @@ const leased = 4
 const timed = 8
 const keepsLease = 16
 const keepsValue = 32
-/** The options that the first release does not know. */
+/** The flags of the options that decide when the key ends. */
 const attached = leased | timed | keepsLease | keepsValue
 
 const attachedFlags = ({ keepLease, keepValue, leaseId, ttl }: Put): number =>
@@ -96,7 +96,6 @@ export const put: Definition<Put> = {
   },
 
   isForwardable: ({ value }, maxValueBytes) => value.length <= maxValueBytes,
-  featureOf: (command) => attachedFlags(command) === 0 ? null : "leases",
   keyOf: ({ key }) => key,
   mayChange: ({ key }, isOne) => isOne(key),
   needsClock: (record) => (record[recordHeaderBytes]! & timed) !== 0

@@ -28,7 +28,6 @@ export const revokeToken: Definition<CommandOf<"RevokeToken">> = {
     return nothing({ _tag: "Deleted", revision, deleted: 1 })
   },
 
-  featureOf: () => "tokens",
   // The token may be the one that has filled the disk.
   freesSpace: true
 }

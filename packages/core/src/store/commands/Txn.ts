@@ -2,11 +2,10 @@
  * Sets several keys at one revision, no key twice.
  *
  * Payload: number of guards u16 (0), of puts u16, of operations of the else branch u16 (0); then for each put: key
- * length u16, kind of operation u16 (0), value length u32, key, value. Versions up to 0.7.0 refuse more than 128 puts.
+ * length u16, kind of operation u16 (0), value length u32, key, value.
  */
 import { getU16, putBytes, putText, putU16, putU32 } from "../../domain/Bytes.ts"
-import { wideTxnLevel, wideTxnRefusal } from "../../domain/calls/WideTxn.ts"
-import { type CommandOf, maxTxnOperations, maxWideTxnOperations } from "../../domain/Command.ts"
+import { type CommandOf, maxWideTxnOperations } from "../../domain/Command.ts"
 import type { Key } from "../../domain/Entry.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
@@ -92,6 +91,5 @@ export const txn: Definition<CommandOf<"Txn">> = {
   },
 
   isForwardable: ({ puts }, maxValueBytes) => puts.every((put) => put.value.length <= maxValueBytes),
-  flawAtLevel: ({ puts }, level) => level < wideTxnLevel && puts.length > maxTxnOperations ? wideTxnRefusal : null,
   mayChange: ({ puts }, isOne) => puts.some(({ key }) => isOne(key))
 }

@@ -19,9 +19,6 @@ const rowVersion = 1
 const block = 6 * tableSpan
 const counterId = 0
 
-/** The level of a cluster from which leases are marked. */
-export const leaseMarksLevel = 5
-
 export class LeaseMarks implements RowTable {
   /** The counter: how long leaders have served while leases were marked. */
   servedMs = 0

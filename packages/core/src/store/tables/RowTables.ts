@@ -5,7 +5,7 @@
  * The key of a row is two numbers up to 2^53 - 1 (`domain/SessionRow.ts`). The first is for the table to choose, such
  * as the id of a session. The second is the number of the table times 2^48, plus a number below 2^48 that is again for
  * the table to choose. Write sessions are table 0: their second number is a block of 64 sequences and always below
- * 2^48, so their rows have the keys of the first release.
+ * 2^48.
  *
  * A program that does not know a table rejects its rows as damaged. So a new table needs a level
  * (`domain/Features.ts`), and must have no rows until the membership has that level.

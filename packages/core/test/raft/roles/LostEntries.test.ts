@@ -96,7 +96,7 @@ describe("the state", () => {
     void machine.apply({ _tag: "Configure", membership: { ...cluster(3), features: ownFeatures, level } }, { term })
 
   // fails-with: keeps-terms-before-level-5
-  it("keeps the starts of terms only from level 5 on, since 0.8.0 would refuse their rows", () => {
+  it("keeps the starts of terms only from level 5 on, as every replica of an old log does", () => {
     const machine = new Machine()
     configure(machine, 4, 1)
     machine.apply({ _tag: "NoOp" }, { term: 2 })

@@ -1,10 +1,8 @@
 /** How a leader sends snapshots to those who cannot be reached. */
 import { assert, describe, it } from "@effect/vitest"
-import { feature, ownFeatures } from "../../../src/domain/Features.ts"
 import type { SnapshotId } from "../../../src/domain/Snapshot.ts"
 import { Progress } from "../../../src/raft/rules/Progress.ts"
 import { SnapshotSending } from "../../../src/raft/snapshots/SnapshotSending.ts"
-import { cluster } from "../Clusters.ts"
 import { electionTimeout, NodeHarness } from "../NodeHarness.ts"
 import { index, term } from "../rules/Logs.ts"
 import { node as id } from "../rules/Voters.ts"
@@ -230,12 +228,11 @@ describe("the window of a snapshot", () => {
     readonly roundTripMs: (ms: number) => number
     readonly kibPerMs?: (ms: number) => number
     readonly readMs?: number
-    readonly features?: number
   }
 
   /** Sends for 30 s. Tells of the last 10 s: the speed, the most that was in flight, and the longest queue. */
-  const send = ({ features = ownFeatures, kibPerMs = () => 1000, readMs = 0, roundTripMs }: Link) => {
-    const harness = new NodeHarness({ log: [1], membership: { ...cluster(3), features } }).lead([2])
+  const send = ({ kibPerMs = () => 1000, readMs = 0, roundTripMs }: Link) => {
+    const harness = new NodeHarness({ log: [1] }).lead([2])
     const progress = new Progress(index(1), alwaysInContact)
     progress.needSnapshot(index(10))
     const sending = new SnapshotSending(harness.node, new Map([[id(3), progress]]))
@@ -294,8 +291,7 @@ describe("the window of a snapshot", () => {
     assert.isBelow(queueMs, 100, "50 ms and the rounding to whole pieces; the widest window would take over 400")
   })
 
-  it("stays narrow on a slow link, and while a member is older", () => {
+  it("stays narrow on a slow link", () => {
     assert.isAtMost(send({ roundTripMs: () => 1, kibPerMs: () => 0.5 }).mostKib, 160)
-    assert.strictEqual(send({ roundTripMs: () => 80, features: ownFeatures & ~feature.wideSnapshots }).mostKib, 128)
   })
 })

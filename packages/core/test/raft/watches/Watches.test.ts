@@ -1,17 +1,18 @@
 /** What watches cost a node, and how they end. */
 import { assert, describe, it } from "@effect/vitest"
 import type { Changes } from "../../../src/DistKv.ts"
+import type { Command } from "../../../src/domain/Command.ts"
 import type { Key } from "../../../src/domain/Entry.ts"
-import { feature } from "../../../src/domain/Features.ts"
 import { keysWith, onlyKey } from "../../../src/domain/KeyInterval.ts"
 import type { LeaseId } from "../../../src/domain/Lease.ts"
 import type { Revision } from "../../../src/domain/Position.ts"
 import { stamp } from "../../../src/formats/RecordCodec.ts"
 import type { Watcher } from "../../../src/raft/watches/Watcher.ts"
+import { pendingWrite } from "../../../src/raft/writes/PendingWrite.ts"
 import { encodeCommand } from "../../../src/store/Commands.ts"
 import { put } from "../Entries.ts"
 import { electionTimeout, NodeHarness } from "../NodeHarness.ts"
-import { accepted, append, peer } from "../PeerMessages.ts"
+import { accepted, peer } from "../PeerMessages.ts"
 import { index, term } from "../rules/Logs.ts"
 import { node as id } from "../rules/Voters.ts"
 
@@ -147,12 +148,14 @@ describe("watches", () => {
     assert.isUndefined(watches.failureOf(local))
   })
 
-  it("make a follower hear of each commit at once, and other followers with the next heartbeat", () => {
+  it("make a follower hear of the commit of their keys at once, and other followers with the next heartbeat", () => {
     const harness = new NodeHarness().lead()
     const { commit, log, term } = harness.node
     const reached = (index: number) => [2, 3].map((from) => accepted({ from, term, index }))
     harness.deliver(...reached(log.last))
-    harness.deliver(peer(2, { _tag: "LinkReport", term, links: [], version: "test", full: false, watches: true }))
+    harness.deliver(
+      peer(2, { _tag: "LinkReport", term, links: [], version: "test", full: false, watched: [keysWith("a")] })
+    )
     harness.propose("a")
     harness.persist().take("AppendRequest")
     harness.deliver(...reached(log.last))
@@ -161,74 +164,44 @@ describe("watches", () => {
     assert.deepStrictEqual<unknown>(told, [["n2", harness.node.commit, 0]])
   })
 
-  it("are reported to an older leader while entries change their keys, if it understands that", () => {
-    for (const isOld of [false, true]) {
-      const harness = new NodeHarness()
-      const { state: { log }, watches } = harness.assembly
-      harness.features.set(id(2), isOld ? feature.past : feature.watches)
-      const asks = isOld ? undefined : true
-      let round = 0
-      /** Commits the entries so far, and appends puts of these keys. Returns the reports. */
-      const next = (...keys: ReadonlyArray<string>) => {
-        const { last } = log
-        const entries = keys.map((key, i) => put(1, last + 1 + i, key))
-        const previous = [Math.min(1, last), last] as const
-        harness.deliver(append({ from: 2, term: 1, previous, entries, committed: last, round: ++round }))
-        return harness.take("LinkReport").map(({ message }) => message.watches)
-      }
-      assert.deepStrictEqual(next(), [undefined])
-      watches.open(watchOf("k"))
-      harness.deliver({ _tag: "GoOn" })
-      assert.deepStrictEqual(next(), [])
-      assert.deepStrictEqual(next("a", "b"), [])
-      assert.deepStrictEqual(next("a", "k", "b"), [asks])
-      assert.deepStrictEqual(next("k"), [])
-      harness.elapse(electionTimeout / 2)
-      // A report without news is sent only twice.
-      assert.deepStrictEqual(next("a"), isOld ? [] : [true])
-      harness.elapse(electionTimeout / 2)
-      assert.deepStrictEqual(next("a"), isOld ? [] : [undefined])
-      // The last entry is not committed yet.
-      assert.isFalse(harness.node.turn.hasMore)
-      watches.open(watchOf("a"))
-      assert.isTrue(harness.node.turn.hasMore)
-      assert.deepStrictEqual(harness.deliver({ _tag: "GoOn" }).take("LinkReport").at(0)?.message.watches, asks)
-    }
-  })
+  /** True if a leader tells the commit of this command at once to a follower that watches only the key `k`. */
+  const tellsAtOnce = (command: Command): boolean => {
+    const harness = new NodeHarness().lead()
+    const { log, term } = harness.node
+    const acceptAll = (from: number) => harness.persist().deliver(accepted({ from, term, index: log.last }))
+    harness.deliver(
+      peer(2, { _tag: "LinkReport", term, links: [], version: "test", full: false, watched: [onlyKey("k")] })
+    )
+    for (const from of [2, 3, 2, 3]) acceptAll(from)
+    const write = pendingWrite({
+      record: encodeCommand(command),
+      deadline: harness.now + 5000,
+      origin: null,
+      hops: 0,
+      settle: () => {}
+    })
+    harness.deliver({ _tag: "Propose", write })
+    acceptAll(3)
+    assert.strictEqual(write.phase, "Settled")
+    return harness.take("AppendRequest").some(({ message, to }) => to === id(2) && message.committed >= write.index)
+  }
 
-  it("make a follower ask an older leader for the commit of a put with any options, if its key is watched", () => {
+  it("make a leader tell the commit of a put with any options at once, if its key is watched", () => {
     const plain = { ifRevision: null, previous: false, leaseId: null }
     const guard = { ifRevision: 7 as Revision }
     const lease = { leaseId: 9 as LeaseId }
     for (const options of [{}, guard, lease, { ttl: 5 }, { ...guard, ...lease }, { ...guard, ttl: 5 }]) {
       for (const key of ["k", "other"] as Array<Key>) {
-        const harness = new NodeHarness()
-        harness.features.set(id(2), feature.watches)
-        const { watches } = harness.assembly
-        watches.open({ ...watchOf("k"), interval: onlyKey("k") })
-        harness.deliver(append({ from: 2, term: 1, previous: [0, 0] })).take("LinkReport")
-        const record = encodeCommand({ _tag: "Put", key, value: new Uint8Array(30), ...plain, ...options })
-        harness.deliver(append({ from: 2, term: 1, previous: [0, 0], entries: [stamp(record, term(1), index(1))] }))
-        const asked = harness.take("LinkReport").filter(({ message }) => message.watches === true)
-        assert.lengthOf(asked, key === "k" ? 1 : 0, JSON.stringify([key, options]))
+        const command = { _tag: "Put", key, value: new Uint8Array(30), ...plain, ...options } as const
+        assert.strictEqual(tellsAtOnce(command), key === "k", JSON.stringify([key, options]))
       }
     }
   })
 
   // fails-with: asks-for-every-delete
-  it("make a follower ask an older leader for the commit of a delete only if its key is watched", () => {
-    const harness = new NodeHarness()
-    harness.features.set(id(2), feature.watches)
-    const { state: { log }, watches } = harness.assembly
-    watches.open(watchOf("k"))
-    harness.deliver(append({ from: 2, term: 1, previous: [0, 0] })).take("LinkReport")
-    const asked = (["other", "k"] as Array<Key>).map((key) => {
-      const record = encodeCommand({ _tag: "Delete", key, ifRevision: null })
-      const entries = [stamp(record, term(1), index(log.last + 1))]
-      harness.deliver(append({ from: 2, term: 1, previous: [log.last, log.last], entries }))
-      return harness.take("LinkReport").some(({ message }) => message.watches === true)
-    })
-    assert.deepStrictEqual(asked, [false, true])
+  it("make a leader tell the commit of a delete at once only if its key is watched", () => {
+    const keys = ["other", "k"] as Array<Key>
+    assert.deepStrictEqual(keys.map((key) => tellsAtOnce({ _tag: "Delete", key, ifRevision: null })), [false, true])
   })
 
   it("have progress to report while they search a long history", () => {

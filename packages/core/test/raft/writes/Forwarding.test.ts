@@ -2,7 +2,7 @@ import { assert, describe, it } from "@effect/vitest"
 import type { Limits } from "../../../src/DistKvSettings.ts"
 import type { Outcome } from "../../../src/domain/Command.ts"
 import type { Key } from "../../../src/domain/Entry.ts"
-import { feature, ownFeatures } from "../../../src/domain/Features.ts"
+import { ownFeatures } from "../../../src/domain/Features.ts"
 import type { LogEntry } from "../../../src/domain/LogEntry.ts"
 import type { Membership } from "../../../src/domain/Membership.ts"
 import type { ForwardResult } from "../../../src/domain/PeerMessage.ts"
@@ -126,18 +126,6 @@ describe("a forwarded write", () => {
     assert.isEmpty(harness.deliver({ _tag: "LinkOpened", peer: id(3) }).take("ForwardInquiry"))
     const inquiries = harness.deliver({ _tag: "LinkOpened", peer: id(2) }).deliver(nothing).take("ForwardInquiry")
     assert.deepStrictEqual(inquiries.flatMap(({ message }) => message.ids), sent)
-  })
-
-  it("is not asked about if the leader is too old for the question", () => {
-    const harness = withSession()
-    harness.features.set(id(2), ownFeatures & ~feature.inquiries)
-    harness.propose("a", 60_000)
-    harness.take("ForwardRequest")
-    harness.elapse(2 * electionTimeout).deliver(
-      append({ from: 2, term: 1, previous: [1, 2], committed: 2, round: 2 }),
-      nothing
-    )
-    assert.deepStrictEqual(harness.sent.splice(0).map(({ message }) => message._tag), ["AppendReply", "LinkReport"])
   })
 
   it("is answered by its own entry if the leader's answer is lost (CS01)", () => {

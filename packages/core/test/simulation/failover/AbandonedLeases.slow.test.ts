@@ -1,7 +1,7 @@
 /** Leases while the leader keeps changing: an abandoned one ends (I261), and none ends early (I39). */
 import { listSeeds } from "@distkv/harness"
 import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
-import { atLevel, drawPlan, simulatePlan } from "@distkv/simulator/internal"
+import { drawPlan, simulatePlan } from "@distkv/simulator/internal"
 import { defaultTiming, leaderOf, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Array as Arr, Effect } from "effect"
@@ -165,15 +165,6 @@ it("a steady leader logs nothing for leases that are kept alive, and ever less f
   changes["hands over"](cluster)
   cluster.run(300 * T)
   assert.isAtMost(countEntries(() => cluster.run(300 * T)), 10)
-})
-
-// fails-with: marks-leases-before-level-5
-it("a cluster that can still return to 0.8.0 logs no marks", () => {
-  const cluster = start(atLevel(4))
-  grant(cluster, 1)
-  changes["hands over"](cluster)
-  cluster.run(ttl / 2)
-  assert.notInclude(cluster.view.applied.commands.map((one) => one?.command._tag), "MarkLeases")
 })
 
 it("random runs with many changes of the leader keep both invariants", () => {

@@ -1,7 +1,7 @@
 /** Elections after a closed link (decision 0037), with the default timing. */
 import type { SettingsInput } from "@distkv/core"
 import { SimCluster } from "@distkv/simulator"
-import { ClosedLinks, exclusiveReadLease } from "@distkv/simulator/internal"
+import { exclusiveReadLease } from "@distkv/simulator/internal"
 import { defaultTiming, followersOf, get, leaderOf, record, sentBy, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { DistKv } from "../../../src/DistKv.ts"
@@ -11,7 +11,7 @@ const seeds = [1, 2, 3, 4, 5, 6]
 
 interface Started {
   readonly cluster: SimCluster
-  readonly links: ClosedLinks
+  readonly links: SimCluster["network"]["closedLinks"]
   readonly leader: string
   readonly term: number
 }
@@ -23,7 +23,7 @@ const start = (seed: number, nodes = 3, settings: SettingsInput = {}): Started =
   const leader = leaderOf(cluster)
   cluster.call(leader, set("x", "1"))
   cluster.run(4 * T + 50 * seed)
-  return { cluster, links: ClosedLinks.of(cluster), leader, term: cluster.node(leader).disk.term }
+  return { cluster, links: cluster.network.closedLinks, leader, term: cluster.node(leader).disk.term }
 }
 
 const countNewTerms = ({ cluster, term }: Started): number =>
@@ -78,11 +78,11 @@ describe("a killed leader", () => {
     }
   })
 
-  it.each([0, 1])("is replaced within the usual time if follower %i is told nothing, like one of 0.6.0", (older) => {
+  it.each([0, 1])("is replaced within the usual time if follower %i is told nothing", (untold) => {
     for (const seed of seeds) {
       const started = start(seed)
       const followers = leaveOneBehind(started)
-      started.links.isReportedTo = (id) => id !== followers[older]
+      started.links.isReportedTo = (id) => id !== followers[untold]
       killLeader(started)
       assertNewLeader(started, 2 * T + 20)
     }

@@ -1,7 +1,6 @@
 /** Requests that were lost with a follower's link to its leader are recovered as soon as there is a link again. */
 import { DistKv } from "@distkv/core"
 import { SimCluster } from "@distkv/simulator"
-import { ClosedLinks } from "@distkv/simulator/internal"
 import { followersOf, leaderOf, record, set, tagOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import type { Effect } from "effect"
@@ -15,7 +14,7 @@ const start = () => {
   const cluster = SimCluster.make({ settings: { electionTimeout: 5000, heartbeat: 100 } })
   const leader = leaderOf(cluster)
   const [follower] = followersOf(cluster)
-  const links = ClosedLinks.of(cluster)
+  const links = cluster.network.closedLinks
   const lease = cluster.call(follower, DistKv.use((kv) => kv.leases.grant({ ttl: 60_000 })))
   const { session } = cluster.call(follower, DistKv.use((kv) => kv.openSession()))
   const large = set("large", "v".repeat(2000), { idempotencyKey: { session, sequence: 1 } })

@@ -1,7 +1,6 @@
 /** Elections after a leader's silence (I262, decision 0037), with the default timing. */
 import type { SettingsInput } from "@distkv/core"
 import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
-import { atLevel, setLevel, SilentLinks } from "@distkv/simulator/internal"
 import { defaultTiming, followersOf, get, leaderOf, record, set } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
@@ -94,7 +93,8 @@ describe.each([3, 5])("a leader of %i", (nodes) => {
       return packets.filter(({ message }) => message._tag === "AppendRequest").length
     }
     const cluster = start({ nodes })
-    assert.closeTo(countAppends(cluster), countAppends(start({ nodes, ...atLevel(4) })), nodes)
+    // A leader with a read lease names no limit.
+    assert.closeTo(countAppends(cluster), countAppends(start({ nodes }, { clockDrift: 0.01 })), nodes)
     const leader = cluster.leader()!
     const packets = record(cluster)
     for (let i = 0; i < 20; i++) {
@@ -209,27 +209,9 @@ it("a leader that returns while its rival asks for votes is followed by a new te
 })
 
 describe("a leader names no limit", () => {
-  // fails-with: names-a-limit-before-level-5
-  it("until the upgrade is finished", () => {
-    const cluster = start(atLevel(4))
-    setLevel(cluster, 5)
-    assert.deepStrictEqual(listLimits(cluster), [undefined])
-  })
-
   it("with two voters, or with clockDrift", () => {
     assert.deepStrictEqual(listLimits(start({ nodes: 2 })), [undefined])
     assert.deepStrictEqual(listLimits(start({}, { clockDrift: 0.01 })), [undefined])
-  })
-
-  // fails-with: names-a-limit-to-an-older-member
-  it("to a member of 0.8.0, which would close the connection instead of saying that it is too old", () => {
-    const cluster = start({ nodes: 5 })
-    const [older, other] = followersOf(cluster)
-    cluster.crash(older)
-    setLevel(cluster, 4, [older])
-    cluster.run(T)
-    assert.deepStrictEqual(listLimits(cluster, older), [undefined])
-    assert.notInclude(listLimits(cluster, other), undefined)
   })
 
   // fails-with: elections-chase-each-other
@@ -261,7 +243,7 @@ describe("a leader names no limit", () => {
 
 it("without a transport that tells of silence, the election timeout applies", () => {
   const cluster = start()
-  SilentLinks.of(cluster).isReported = false
+  cluster.network.silentLinks.isReported = false
   keepCalling(cluster, followersOf(cluster)[0])
   assert.isAbove(measureFailover(cluster), 0.9 * T)
 })

@@ -1,7 +1,6 @@
 /** A refusal names its reason, and the node of its caller counts it once. */
 import { DistKv } from "@distkv/core"
 import { SimCluster } from "@distkv/simulator"
-import { atLevel, setLevel } from "@distkv/simulator/internal"
 import { followersOf, leaderOf, set } from "@distkv/simulator/internal/calls"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
@@ -26,13 +25,4 @@ it("a refusal of the leader is counted where the call was made", () => {
   assert.deepStrictEqual([findReason(cluster, follower), listCounts(cluster, leader)], ["limit", []])
   assert.deepStrictEqual(listCounts(cluster, follower), [["limit", 1]])
   assert.deepStrictEqual([findReason(cluster, leader), listCounts(cluster, leader)], ["limit", [["limit", 1]]])
-})
-
-// fails-with: reason-goes-to-an-older-peer
-it("a member of 0.8.0 gets the refusal without the field, which it would take for a malformed message", () => {
-  const cluster = SimCluster.make({ settings, ...atLevel(4) })
-  const [leader, [older, newer]] = [leaderOf(cluster), followersOf(cluster)]
-  setLevel(cluster, 5, [leader, newer])
-  assert.deepStrictEqual([findReason(cluster, older), findReason(cluster, newer)], [undefined, "limit"])
-  assert.deepStrictEqual(listCounts(cluster, older), [["unknown", 1]])
 })

@@ -7,7 +7,7 @@ export const watchesDeliver = ({ calls, watches }: History, applied: AppliedHist
   const model = watches.modelOf(applied)
   return watches.all.flatMap((place) => {
     const { at, next, prefix } = place
-    if (at === null || next === null || place.mayStillBegin?.() === true) return []
+    if (at === null || next === null) return []
     // The node had applied its own writes when it answered them.
     const written = calls.filter((call) => call.node === at.node && call.run === at.run && call.input.op === "set")
     const latest = written.reduce((highest, call) => Math.max(highest, outputOf(call)?.revision ?? 0), 0)

@@ -5,7 +5,6 @@
  * Those that a successor commits prove no quorum, and without one no lease may end. Each term gets a little time free,
  * for the heartbeats that begin and end the count.
  */
-import { levelOf } from "@distkv/core/internal/simulator"
 import type { GlobalView } from "../GlobalView.ts"
 import type { Invariant } from "../Invariant.ts"
 
@@ -52,7 +51,7 @@ export const abandonedLeases = (view: GlobalView): Invariant => {
       own.workedAt.set(entries[0]!.index, own.workedMs)
     },
     applied: (_node, { machine, role, term }, entry) => {
-      if (role === "Leader" && entry.term === term && !terms.has(term) && levelOf(machine.membership) >= 5) {
+      if (role === "Leader" && entry.term === term && !terms.has(term)) {
         terms.set(term, { lastAt: world.now, workedMs: 0, workedAt: new Map() })
       }
       if (entry.index <= seen) return

@@ -5,14 +5,7 @@
  */
 import { getU16, putU16 } from "../../../domain/Bytes.ts"
 import type { CommandOf, Outcome } from "../../../domain/Command.ts"
-import {
-  findSpecFlaw,
-  indexLevel,
-  indexLevelRefusal,
-  type IndexSpec,
-  maxIndexes,
-  maxIndexesPerKey
-} from "../../../domain/indexes/Definition.ts"
+import { findSpecFlaw, type IndexSpec, maxIndexes, maxIndexesPerKey } from "../../../domain/indexes/Definition.ts"
 import { toEntryBase } from "../../../domain/indexes/Layout.ts"
 import { recordHeaderBytes } from "../../../domain/LogEntry.ts"
 import { putSpec, readSpec, specBytes } from "../../../formats/IndexSpecCodec.ts"
@@ -65,6 +58,5 @@ export const declareIndex: Definition<CommandOf<"DeclareIndex">> = {
   },
 
   isForwardable: ({ spec }) => findSpecFlaw(spec.prefix, spec.on) === null,
-  flawAtLevel: (_, level) => level < indexLevel ? indexLevelRefusal : null,
   mayChange: () => true
 }

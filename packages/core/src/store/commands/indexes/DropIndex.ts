@@ -5,7 +5,6 @@
  */
 import { putU64 } from "../../../domain/Bytes.ts"
 import type { CommandOf } from "../../../domain/Command.ts"
-import { indexLevel, indexLevelRefusal } from "../../../domain/indexes/Definition.ts"
 import { recordHeaderBytes } from "../../../domain/LogEntry.ts"
 import { putSized, readSizedKey, sizedBytes } from "../../../formats/IndexSpecCodec.ts"
 import { newRecord } from "../../../formats/RecordHeader.ts"
@@ -36,7 +35,6 @@ export const dropIndex: Definition<CommandOf<"DropIndex">> = {
     return { outcome: { _tag: "Done", revision }, events: [putCopy(cluster, counters, dropping)] }
   },
 
-  flawAtLevel: (_, level) => level < indexLevel ? indexLevelRefusal : null,
   mayChange: () => true,
   freesSpace: true
 }

@@ -1,4 +1,4 @@
-/** Executes the claim of a txn. It writes the entries that a worker of 0.4.0 writes, so versions can share a queue. */
+/** Executes the claim of a txn. `formats/JobRecord.ts` describes the entries that it writes. */
 import { encodeText } from "../../../domain/Bytes.ts"
 import type { ClaimResponse, JobClaim } from "../../../domain/calls/JobClaim.ts"
 import type { Entry, Key } from "../../../domain/Entry.ts"

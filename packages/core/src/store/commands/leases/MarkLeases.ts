@@ -41,6 +41,5 @@ export const markLeases: Definition<CommandOf<"MarkLeases">> = {
     return nothing({ _tag: "Done", revision })
   },
 
-  featureOf: () => "leases",
   freesSpace: true
 }

@@ -17,7 +17,7 @@ export const lastRelease: string = all.at(-1)!
  * of this version: there is nothing to finish then, and the way back never closes.
  */
 export const findWayBack = (release: string): string | undefined =>
-  release === firstReleaseOf(ownLevel) ? undefined : release
+  all.slice(0, all.indexOf(release) + 1).includes(firstReleaseOf(ownLevel)) ? undefined : release
 
 /** The releases that a cluster runs before this version, the first of which founds it. */
 export const histories = {

@@ -1,10 +1,10 @@
 /** Replays logs from before each rule of `LogRules.ts`. Their entries must have the effect that they had at first. */
-import { membershipOf } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
 import type { Command } from "../../src/domain/Command.ts"
 import type { Key } from "../../src/domain/Entry.ts"
 import { feature, ownFeatures } from "../../src/domain/Features.ts"
+import { emptyMembership } from "../../src/domain/Membership.ts"
 import type { SessionId } from "../../src/domain/Position.ts"
 import { pastSnapshotVersion, snapshotVersion } from "../../src/domain/Snapshot.ts"
 import type { TxnOperation } from "../../src/domain/Txn.ts"
@@ -16,10 +16,10 @@ import { applyInParts, clusterId, Machine } from "../store/Machine.ts"
 
 const value = Buffer.from("v")
 
-const configure = (features: number, level: number): Command => {
-  const { level: _, ...membership } = membershipOf(["n1"], { features: features })
-  return { _tag: "Configure", membership: { ...membership, ...level > 1 && { level } } }
-}
+const configure = (features: number, level: number): Command => ({
+  _tag: "Configure",
+  membership: { ...emptyMembership, features, ...level > 1 && { level } }
+})
 
 /** A log of a cluster that lacks these features. */
 const beginLog = (lacking: number, level = 1): Machine => {

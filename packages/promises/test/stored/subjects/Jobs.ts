@@ -63,14 +63,15 @@ export const subject: Subject = {
   check: async (site, part) => {
     const mails = await openQueue(site, `mails-${part}`)
     const running = site.isRestored ? 0 : 1
-    assert.deepEqual(await mails.counts(), { waiting: 3 - running, delayed: 2, running, failed: 1 })
+    // A backoff is drawn, so it may be over after five years. From here on, this job is due on any day.
+    await mails.runNow("retried")
+    assert.deepEqual(await mails.counts(), { waiting: 4 - running, delayed: 1, running, failed: 1 })
     assert.match((await mails.failed()).jobs[0]!.cause!, /never/)
     assert.match((await mails.get("retried"))!.cause!, /later/)
     assert.equal((await mails.add("again", { id: "completed" })).duplicate, true)
     assert.deepEqual(await listNames(site, `mailed/${part}`), [""])
     if (site.has("0.5.0")) assert.equal(await mails.result("completed"), "sent")
-    const changes = [await mails.retry("failed"), await mails.runNow("retried"), await mails.runNow("delayed")]
-    assert.deepEqual(changes, [true, true, true])
+    assert.deepEqual([await mails.retry("failed"), await mails.runNow("delayed")], [true, true])
     await endLeases(site, `queue/mails-${part}/claim/`)
     // A lost run uses no attempt.
     const runs = ["delayed 1", "failed 1", "from a txn 1", "retried 2", "running 1", "waiting 1"]

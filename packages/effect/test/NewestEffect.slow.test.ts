@@ -10,7 +10,7 @@ import manifest from "../../../package.json" with { type: "json" }
 
 const range = manifest.peerDependencies.effect
 
-/** Without the variables of this run, so that the inner one leaves this test out. */
+/** Without the variables of this run, so that the inner one is like the gate. */
 const env = Object.fromEntries(Object.entries(process.env).filter(([name]) => !/^(DISTKV_|VITEST)/.test(name)))
 
 const findNewest = async (): Promise<string> => {
@@ -38,5 +38,5 @@ it.runIf(isFull)("the types and the tests hold with the newest Effect of the pee
   await runNpm("run", "relock")
   const installed = readFileSync(join(root, "packages/effect/node_modules/effect/package.json"), "utf8")
   assert.strictEqual(JSON.parse(installed).version, newest)
-  await runNpm("test", "--", "--only", "types,tests", "packages/effect/")
+  await runNpm("test", "--", "--only", "types,tests", "packages/effect/", "--exclude", "**/NewestEffect.*")
 })

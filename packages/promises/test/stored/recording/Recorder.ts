@@ -21,7 +21,11 @@ const runStep = async (step: string, root: string, folder: string, { log, state 
   const writer = [process.execPath, "--import", hook, join(import.meta.dirname, "writer.ts")] as const
   const child = start([...writer, step, folder, state, log], output, { cwd: folder, env: { RELEASE_ROOT: root } })
   const isDone = (): boolean => /^done$/m.test(readFileSync(output, "utf8"))
-  await until(`the step ${step}`, 300_000, () => isDone() || !isAlive(child) || undefined).finally(() => end(child))
+  try {
+    await until(`the step ${step}`, 300_000, () => isDone() || !isAlive(child) || undefined)
+  } finally {
+    await end(child)
+  }
   assert(isDone(), readFileSync(output, "utf8"))
 }
 

@@ -12,7 +12,7 @@ it("replicas found no cluster with one of an unsupported version, and name the w
   replicas.add(3)
   replicas.run(10 * T)
   assert.isEmpty(clustersOf(replicas))
-  assert.match(waitingOf(replicas, "r1")!, /before 0\.9\.0.*Upgrade all members/)
+  assert.match(waitingOf(replicas, "r1"), /before 0\.9\.0.*Upgrade all members/)
 })
 
 it("founders wait for the upgrade of an older replica if they have begun without it", () => {

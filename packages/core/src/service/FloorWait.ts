@@ -32,6 +32,18 @@ const waitFor = Effect.fnUntraced(function*(node: RaftNode, timeout: number): Ef
   }
 })
 
+/** The same for a call that looks at the state machine without a read, so that membership must be applied too. */
+export const awaitAppliedFloor = (node: RaftNode, timeout: number): Effect.Effect<number, ReadError> =>
+  Effect.flatMap(awaitFloor(node, timeout), (left) => {
+    const { conditions, floor, parts: { clock } } = node.state
+    if (floor.isApplied) return Effect.succeed(left)
+    const deadline = clock() + left
+    return Effect.raceFirst(
+      Effect.map(conditions.until(() => floor.isApplied), () => Math.max(1, deadline - clock())),
+      Effect.flatMap(node.clock.sleep(Duration.millis(left)), () => node.refusal() ?? explainFloorWait(node.state))
+    )
+  })
+
 /** The error of a call that cannot wait any longer. A client then tries another member. */
 export const explainFloorWait = (state: NodeState): NoLeader =>
   new NoLeader({

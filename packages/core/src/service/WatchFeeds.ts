@@ -10,7 +10,7 @@ import type { Watcher } from "../raft/watches/Watcher.ts"
 import type { RangeCopy } from "../RangeCopy.ts"
 import { answered } from "../requests/Answers.ts"
 import { type CheckedWatch, watchOf } from "../requests/WatchChecks.ts"
-import { awaitFloor } from "./FloorWait.ts"
+import { awaitAppliedFloor } from "./FloorWait.ts"
 import { checkResumePoint } from "./ResumePoint.ts"
 
 type WatchError = Compacted | ReadError
@@ -147,7 +147,7 @@ const prepare = Effect.fnUntraced(function*(
     left = Math.max(1, deadline - clock())
   }
   if (watch.previous) {
-    left = yield* awaitFloor(node, left)
+    left = yield* awaitAppliedFloor(node, left)
     if (!node.state.machine.hasPast) return yield* keepsNoPast
   }
   if (isFresh && watch.sinceRevision === null && node.state.role === "Follower") yield* awaitCommitted(node, reads)

@@ -41,6 +41,11 @@ describe("a first call returns although the clock stands still", () => {
   const ports = Layer.mergeAll(MemoryTransport.layerAlone, MemoryLogStore.layer, MemoryStateStore.layer)
   const composed = Layer.provide(DistKvLayer({ start: "bootstrap" }), ports)
   for (const [name, call] of Object.entries(timed)) test(`${name}, on a composed node`, call, composed)
+  test(
+    "a watch with previous entries, on a composed node",
+    (kv) => Stream.runHead(kv.watch({ all: true }, { initial: true, previous: true })),
+    composed
+  )
 })
 
 describe("adjusting the clock", () => {

@@ -3,7 +3,8 @@
  * leader to raise the level. A leader of this version needs no request (`Upgrade.ts`).
  *
  * Invariant (I140): below `floorLevel`, this node is not ready, and neither forwards nor logs a caller's write. So no
- * code above the state machine has to ask what an older cluster supports.
+ * code above the state machine has to ask what an older cluster supports. A joiner that knows no membership yet does
+ * forward, and the leader then refuses what the level lacks.
  */
 import { Effect } from "effect"
 import { floorLevel, floorRelease } from "../../domain/Features.ts"
@@ -11,7 +12,7 @@ import { isBelowFloor, levelOf } from "../../domain/Membership.ts"
 import type { AdminResult } from "../../domain/PeerMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 
-type Node = Pick<NodeState, "changes" | "id" | "membership" | "now" | "parts">
+type Node = Pick<NodeState, "changes" | "id" | "machine" | "membership" | "now" | "parts">
 
 export class LevelFloor {
   private readonly node: Node
@@ -27,6 +28,11 @@ export class LevelFloor {
   /** False until this node knows a membership with a supported level. */
   get isReached(): boolean {
     return levelOf(this.node.membership) >= floorLevel
+  }
+
+  /** False until its state machine has one too. */
+  get isApplied(): boolean {
+    return levelOf(this.node.machine.membership) >= floorLevel
   }
 
   /** Why this node cannot serve, with the remedy; null unless the leader refuses to raise the level. */
@@ -59,10 +65,9 @@ export class LevelFloor {
 /** Logs each new obstacle, and the end of the way back if this node began below `floorLevel`. */
 export const logLevelFloor = Effect.fnUntraced(function*(node: NodeState): Effect.fn.Return<void> {
   const beganBelow = isBelowFloor(node.membership)
-  const isApplied = (): boolean => levelOf(node.machine.membership) >= floorLevel
   let logged: string | null = null
-  while (!isApplied()) {
-    yield* node.conditions.until(() => isApplied() || (node.floor.obstacle ?? logged) !== logged)
+  while (!node.floor.isApplied) {
+    yield* node.conditions.until(() => node.floor.isApplied || (node.floor.obstacle ?? logged) !== logged)
     logged = node.floor.obstacle
     if (logged !== null) yield* Effect.logWarning(logged)
   }

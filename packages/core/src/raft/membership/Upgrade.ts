@@ -5,7 +5,7 @@
  * Invariant (I140): nothing else raises the level, and its 24 hours begin anew after an older member has returned.
  */
 import type { UpgradeStatus } from "../../DistKvStatus.ts"
-import { firstReleaseOf, floorLevel, ownFeatures } from "../../domain/Features.ts"
+import { firstReleaseOf, floorLevel, floorRelease, ownFeatures } from "../../domain/Features.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import { isBelowFloor, levelOf } from "../../domain/Membership.ts"
 import { readNote } from "../notes/Notes.ts"
@@ -84,7 +84,8 @@ const findNextStep = ({ machine: { leases }, membership }: NodeState): Step | nu
 export const readUpgradeStatus = (node: NodeState): UpgradeStatus | null => {
   const level = levelOf(node.membership)
   if (node.membership.members.length === 0 || level >= node.parts.level()) return null
-  return { rollbackTo: firstReleaseOf(level), finishesAt: findNextStep(node)?.dueAt ?? null }
+  const rollbackTo = level < floorLevel ? `a version before ${floorRelease}` : firstReleaseOf(level)
+  return { rollbackTo, finishesAt: findNextStep(node)?.dueAt ?? null }
 }
 
 /** The level to which a leader raises its cluster once the time for a rollback is over. */

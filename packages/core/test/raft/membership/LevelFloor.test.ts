@@ -6,6 +6,7 @@ import { feature, floorLevel, ownFeatures } from "../../../src/domain/Features.t
 import { emptyMembership, levelOf, type Membership } from "../../../src/domain/Membership.ts"
 import { judgePeer } from "../../../src/domain/PeerDirectory.ts"
 import { logLevelFloor } from "../../../src/raft/membership/LevelFloor.ts"
+import { readUpgradeStatus } from "../../../src/raft/membership/Upgrade.ts"
 import { readiness } from "../../../src/service/NodeStatus.ts"
 import { cluster, clusterId, incarnationOf } from "../Clusters.ts"
 import { configure } from "../Entries.ts"
@@ -64,6 +65,7 @@ describe.each([[0, atLevel0], [4, atLevel4]])("in a cluster of level %i", (level
     assert.deepStrictEqual(sent.flatMap((one) => one._tag === "AdminRequest" ? one.command : []), [raise])
     assert.notInclude(sent.map(({ _tag }) => _tag), "ForwardRequest")
     assert.isFalse(isReadyMember(harness))
+    assert.strictEqual(readUpgradeStatus(harness.node)?.rollbackTo, "a version before 0.9.0")
     receive(harness, cluster(3), false)
     assert.isFalse(isReadyMember(harness), "the entry may still be undone")
     assert.deepStrictEqual([harness.take("ForwardRequest").length, ends], [1, []])

@@ -91,7 +91,7 @@ export interface WatchFeed {
   close(): void
 }
 
-/** Unlike those of `DistKv`, calls with a callback fail at once if an option needs a member to be upgraded. */
+/** Unlike those of `DistKv`, calls with a callback do not wait until this node knows its cluster's level. */
 export interface DirectCalls {
   /** If it returns false, a write with these options must go through the service. */
   readonly accepts?: (options: DeleteOptions | SetOptions) => boolean

@@ -222,7 +222,6 @@ const openTransport = Effect.fnUntraced(function*(
     setClusterId: (id) => links.setClusterId(id),
     links: () => links.links(),
     traffic: () => links.traffic(),
-    features: (id) => links.features(id),
     level: (id) => links.level(id),
     isStarved: links.isStarved,
     silentMs: links.silentMs,

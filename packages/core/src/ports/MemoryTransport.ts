@@ -6,7 +6,6 @@
  */
 import { Context, Duration, Effect, Layer, Queue, type Scope } from "effect"
 import { InvalidRequest, MembershipRejected, NoLeader, OutcomeUnknown } from "../DistKvError.ts"
-import { ownFeatures } from "../domain/Features.ts"
 import type { Address, Identity, PublicKey } from "../domain/Identity.ts"
 import type { PeerIdentity } from "../domain/PeerDirectory.ts"
 import type { AdminCommand, AdminResult, Envelope } from "../domain/PeerMessage.ts"
@@ -50,7 +49,6 @@ const openNode = Effect.fnUntraced(function*(
     setClusterId: (clusterId) => node.setClusterId(clusterId),
     links: () => node.links(),
     traffic: () => node.traffic(),
-    features: () => ownFeatures,
     call: (address, command, remainingMs) => callNode(node, address, command, remainingMs),
     identify: (address, publicKey) => identifyNode(node, address, publicKey),
     meetings: {

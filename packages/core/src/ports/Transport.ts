@@ -99,11 +99,9 @@ export interface OpenTransport {
   /** This node's view of its links to the members, in order of id. */
   readonly links: () => ReadonlyArray<Link>
   readonly traffic: () => ReadonlyArray<PeerTraffic>
-  /** The features (bits of `Features.ts`) that a peer announced when it last connected to this process; else null. */
-  readonly features: (id: NodeId) => number | null
   /**
-   * The same for a peer's level, which is 1 if it announced none. This operation is optional. Without it, only a leader
-   * learns the levels, from the reports of its followers.
+   * The level that a peer announced when it last connected to this process; else null. This operation is optional.
+   * Without it, only a leader learns the levels, from the reports of its followers.
    */
   readonly level?: ((id: NodeId) => number | null) | undefined
   /**

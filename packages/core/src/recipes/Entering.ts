@@ -1,6 +1,6 @@
 /**
  * Enters a queue with a new lease, which is revoked when the scope closes. One txn grants the lease and writes the
- * entry. If the cluster refuses that, as older ones do, the lease is granted first.
+ * entry. If that is refused, or a wrapper of the service drops the grant, the lease is granted first.
  *
  * Invariant: an id is sent in one txn only. If that txn's outcome is unknown, the id is never used to hold: the txn
  * could arrive after the lease has ended and grant it again, and a renewal would then prove nothing.

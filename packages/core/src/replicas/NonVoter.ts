@@ -1,9 +1,9 @@
 /**
  * Keeps a replica's standing in line with its option `voter`, which can differ between the runs of one directory.
  *
- * Invariant (I228): with `voter: false`, a replica joins as a permanent learner, or has itself demoted to one. Leaders
- * of all versions know both requests. Its identity notes that first, so that a later run without the option can tell
- * it from an operator's demotion, which must last.
+ * Invariant (I228): with `voter: false`, a replica joins as a permanent learner, or has itself demoted to one. Its
+ * identity notes that first, so that a later run without the option can tell it from an operator's demotion, which must
+ * last.
  */
 import { Effect } from "effect"
 import { findMember } from "../domain/Membership.ts"

@@ -4,7 +4,7 @@
  */
 import { assert } from "@effect/vitest"
 import { defaultLimits, type Limits } from "../../src/DistKvSettings.ts"
-import { ownFeatures, ownLevel } from "../../src/domain/Features.ts"
+import { ownLevel } from "../../src/domain/Features.ts"
 import type { Address, NodeId, Refusal } from "../../src/domain/Identity.ts"
 import type { Membership } from "../../src/domain/Membership.ts"
 import type { Introduction } from "../../src/domain/PeerDirectory.ts"
@@ -75,8 +75,6 @@ export class NodeHarness {
   readonly unreachable = new Set<NodeId>()
   /** Peers that are short of CPU time. */
   readonly starved = new Set<NodeId>()
-  /** Features that peers announce; all features if a peer is not listed. */
-  readonly features = new Map<NodeId, number | null>()
   /** Levels that peers announce; this program's if a peer is not listed. */
   readonly levels = new Map<NodeId, number>()
   /** Addresses that peers report. */
@@ -157,7 +155,6 @@ export class NodeHarness {
         links: () => linksOf(this.node.membership, this.unreachable),
         traffic: () => [],
         isStarved: (id) => this.starved.has(id),
-        features: (id) => this.features.has(id) ? this.features.get(id)! : ownFeatures,
         ...(options.tellsLevels !== false && { level: (id: NodeId) => this.levels.get(id) ?? ownLevel }),
         call: () => {
           throw new Error("nobody calls here")

@@ -48,7 +48,7 @@ export const redisSettings = {
     default: undefined,
     text: SettingText.toggle,
     name: "redisCloseSubscribers",
-    flag: "With --redis: close all subscribers when the owner crashes (default: only in a store from before 0.7.0)"
+    flag: "With --redis: close all subscribers when the owner crashes (default: only in some upgraded stores)"
   }),
   notifyKeyspaceEvents: Setting.define({
     value: Schema.UndefinedOr(Schema.String.check(Schema.isPattern(eventLetters, { expected: eventsExpected }))),

@@ -198,7 +198,6 @@ export class Links {
     })).sort((left, right) => left.id < right.id ? -1 : 1)
   }
 
-  readonly features = (id: NodeId): number | null => this.peers.get(id)?.features ?? null
   readonly level = (id: NodeId): number | null => this.peers.get(id)?.level ?? null
   readonly silentMs = (id: NodeId): number => performance.now() - (this.peers.get(id)?.link?.heardAt ?? -Infinity)
 
@@ -325,7 +324,6 @@ export class Links {
     }
     peer.link = connection
     peer.isDown = false
-    peer.features = connection.peer.features ?? 0
     peer.level = connection.peer.level ?? null
     peer.dialer?.connected()
     this.refusals.clear(connection.key.publicKey)

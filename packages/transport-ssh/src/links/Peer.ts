@@ -10,8 +10,6 @@ export class Peer {
   link: PeerConnection | null = null
   dialer: MemberDialer | null = null
   /** As announced on the last connection. */
-  features: number | null = null
-  /** The same for its level. */
   level: number | null = null
   /** True if the last attempt to connect was refused, and there has been no link since. */
   isDown = false

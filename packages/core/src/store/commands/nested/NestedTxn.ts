@@ -78,7 +78,6 @@ export const nestedTxn: Definition<NestedTxn> = {
 
   isForwardable: ({ steps }, maxValueBytes) =>
     steps.every(({ operation }) => canBeNested(operation) && fits(maxValueBytes)(operation)),
-  // A program with this feature has all earlier ones.
   mayChange: ({ steps }, isOne) => steps.some(({ operation }) => changes(isOne)(operation)),
   freesSpaceWith: ({ steps }) => steps.every(({ operation }) => operation._tag !== "Set")
 }

@@ -29,3 +29,12 @@ it("a value of a million brackets is in no index", () => {
   const value = Buffer.from(`{"a":1,"b":${"[".repeat(500_000)}${"]".repeat(500_000)}}`)
   assert.deepStrictEqual(toIndexKeys([{ prefix: "u/", base, paths: [["a"]] }], "u/k", value), [null])
 })
+
+it("a field that no key can hold is not escaped, and still differs from every other", () => {
+  const shape = { prefix: "u/", base, paths: [["a"]] }
+  const keys = ["\0".repeat(2000), "\0".repeat(2001), "\x010".repeat(2000)].map((a) =>
+    toIndexKeys([shape], "u/k", Buffer.from(JSON.stringify({ a })))[0]!
+  )
+  assert.strictEqual(new Set(keys).size, 3)
+  assert.isBelow(keys[0]!.length, 2100)
+})

@@ -19,6 +19,7 @@
  * character before it, become U+D7FF and their code in hexadecimal.
  */
 import { Result } from "effect"
+import { maxKeyBytes } from "../Entry.ts"
 
 export type IndexValue = string | number | boolean
 
@@ -30,13 +31,13 @@ export interface IndexShape {
 }
 
 /** Runtimes differ in how deep their parsers can go. */
-const maxDepth = 100
+export const maxDepth = 100
 
 const quote = 0x22
 const backslash = 0x5c
 
 /** It is exact for valid JSON. All else is refused by the parser. */
-const isTooDeep = (bytes: Uint8Array): boolean => {
+export const isTooDeep = (bytes: Uint8Array): boolean => {
   let depth = 0
   for (let at = 0; at < bytes.length; at++) {
     const byte = bytes[at]!
@@ -92,9 +93,13 @@ const escape = (character: string): string => {
   return code <= 1 ? `\x01${code}` : code >= 0xd7ff ? `\ud7ff${code.toString(16)}` : character
 }
 
+/** Escaping takes time, and no key can hold a longer string. Its result only has to differ from that of any other. */
+const encodeString = (text: string): string =>
+  text.length > maxKeyBytes ? `l${text.length}:${text}` : `s${text.replace(escaped, escape)}`
+
 export const encodeValue = (value: IndexValue): string =>
   typeof value === "string"
-    ? `s${value.replace(escaped, escape)}\0`
+    ? `${encodeString(value)}\0`
     : typeof value === "number"
     ? `n${encodeNumber(value)}\0`
     : `b${Number(value)}\0`

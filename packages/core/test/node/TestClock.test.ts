@@ -2,7 +2,7 @@
 import { assert, describe, it } from "@effect/vitest"
 import { Clock, Context, Effect, Fiber, Layer, Schema, type Scope, Stream } from "effect"
 import { TestClock } from "effect/testing"
-import { awaitReady, Counter, DistKv, DistKvLayer, Op } from "../../src/index.ts"
+import { awaitReady, Collection, Counter, DistKv, DistKvLayer, Op } from "../../src/index.ts"
 import * as MemoryLogStore from "../../src/ports/MemoryLogStore.ts"
 import * as MemoryStateStore from "../../src/ports/MemoryStateStore.ts"
 import * as MemoryTransport from "../../src/ports/MemoryTransport.ts"
@@ -34,6 +34,13 @@ describe("a first call returns although the clock stands still", () => {
     "a contended modify": (kv) =>
       Effect.all([together(kv.modify("a", () => [0, { value: "" }])), together(kv.set("a", ""))], { concurrency: 2 }),
     "a live value": (kv) => kv.live("a", Schema.Int, { awaitReady: true }),
+    "a lookup in an index that fills in several steps": Effect.fnUntraced(function*(kv) {
+      for (const batch of ["a", "b", "c"]) {
+        yield* kv.setMany(Array.from({ length: 1000 }, (_, i) => [`users/${batch}${i}`, '{"age":1}']))
+      }
+      const users = yield* Collection.make("users/", Schema.Unknown, { indexes: { byAge: { on: ["age"] } } })
+      assert.strictEqual((yield* users.index.byAge.list({ count: true, limit: 1 })).count, 3000)
+    }),
     "a leadership": (kv) => kv.whileLeader("a")(Effect.void)
   }
   for (const [name, call] of Object.entries({ ...timed, ...others })) test(name, call)

@@ -11,7 +11,7 @@
  *
  * Invariant: calls that have waited continue in the order in which they came, before any later one.
  */
-import { Clock, Effect, Exit, Result } from "effect"
+import { Clock, Duration, Effect, Exit, Result } from "effect"
 import type { DistKv } from "../../DistKv.ts"
 import { DeadlineExceeded, InvalidRequest, type ReadError, type ServiceError } from "../../DistKvError.ts"
 import { describeIndex, type IndexSpec, type IndexStatus, isSameSpec } from "../../domain/indexes/Definition.ts"
@@ -24,6 +24,7 @@ import { invalid } from "../../requests/Checks.ts"
 import { outsideOfRun } from "../../requests/slips/FiberCalls.ts"
 import { identifyStore } from "../../requests/StoreIdentity.ts"
 import { warnSparingly } from "../../requests/Warnings.ts"
+import { findTimeSkips } from "../../TimeSkips.ts"
 import type { Txn } from "../../Txn.ts"
 
 type Store = DistKv["Service"]
@@ -46,6 +47,10 @@ const toReadError = (spec: IndexSpec, error: ServiceError): ReadError => {
   if (error._tag === "Shutdown" || error._tag === "StorageFailed" || error._tag === "NoLeader") return error
   return invalid(`${describeIndex(spec)} cannot be declared: ${error.message}`)
 }
+
+/** The store fills an index in real time, also while a `TestClock` stands still. */
+const awaitFilling = (ms: number): Effect.Effect<void> =>
+  Effect.flatMap(findTimeSkips, (skips) => skips === null ? Effect.sleep(ms) : skips.steady.sleep(Duration.millis(ms)))
 
 const stores = new WeakMap<object, Map<string, Declaration>>()
 
@@ -129,7 +134,7 @@ export class Declaration {
       this.failure = Result.isFailure(asked) ? asked.failure : null
       if (Result.isSuccess(asked) && asked.success !== null) return asked.success
       if (this.failure !== null && !isTransient(this.failure)) return yield* this.failure
-      if (this.waiters.size > 0) yield* this.failure === null ? Effect.sleep(pauseMs) : pauseAfter(kv, this.failure)
+      if (this.waiters.size > 0) yield* this.failure === null ? awaitFilling(pauseMs) : pauseAfter(kv, this.failure)
       if (this.waiters.size === 0) return null
     }
   })

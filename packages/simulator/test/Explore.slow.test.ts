@@ -1,5 +1,5 @@
-import { DistKv } from "@distkv/core"
-import { Deferred, Effect } from "effect"
+import { Collection, DistKv } from "@distkv/core"
+import { Deferred, Effect, Schema } from "effect"
 import { expect, it } from "vitest"
 import { type Checks, explore, type ExploreOptions } from "../src/index.ts"
 
@@ -16,6 +16,17 @@ it.each([1, 2, 5])(
     expect(Object.keys(faults).length).toBeGreaterThan(1)
   }
 )
+
+it("shows a lookup and its records in the trace", async () => {
+  const explored = explore(({ always }) => ({
+    service: Collection.make("seats/", Schema.Struct({ row: Schema.Int }), { indexes: { byRow: { on: ["row"] } } }),
+    actions: {
+      act: (seats) =>
+        Effect.map(Effect.andThen(seats.set("a", { row: 1 }), seats.index.byRow.list()), () => always(false, "the end"))
+    }
+  }), { ...oneCall, settleMs: 3000 })
+  await expect(explored).rejects.toThrow(/look up seats\/ in an index.*"seats\/a".*getMany seats\/a/s)
+})
 
 it("fails for a defect in a forked fiber, but not for its typed error", async () => {
   const play = (effect: Effect.Effect<void, string>): Promise<unknown> =>

@@ -1,5 +1,6 @@
 /** The store calls of a service, in the words of a story. */
-import type { DistKv, Entry, Op, Txn, WatchEvent } from "@distkv/core"
+import type { DistKv, Entry, ListResult, Op, Txn, WatchEvent } from "@distkv/core"
+import { findIndexed } from "@distkv/core/internal"
 import { type Effect, Option } from "effect"
 import type { Activity } from "../explore/Contract.ts"
 import { type ShowStored, showValue } from "./Texts.ts"
@@ -76,6 +77,17 @@ const describeDelete = <A extends { readonly deleted: boolean | number }>(
   text: CallText<A> | null
 ): CallText<A> | null => text && { ...text, isVoid: ({ deleted }) => !deleted }
 
+const describeLookup = (range: Range | undefined): CallText<ListResult> | null => {
+  const indexed = findIndexed(nameRange(range))
+  return indexed && {
+    activity: "list",
+    subject: indexed.prefix,
+    text: `look up ${indexed.prefix} in an index`,
+    showResult: ({ entries }) =>
+      showValue(entries.map(({ key }) => indexed.prefix + key.slice(key.lastIndexOf("\0") + 1)))
+  }
+}
+
 type Service = DistKv["Service"]
 type Described = Extract<Activity, Exclude<keyof Service, "watch">>
 
@@ -88,14 +100,19 @@ type CallTexts = {
 
 export const makeCallTexts = (show: ShowStored): CallTexts => ({
   get: (key, options) => describe("get", key, showOptions(options), showEntry(show)),
-  getMany: (keys, options) =>
-    describe(
+  getMany: (keys, options) => {
+    // A lookup reads the definition of its index before its records.
+    const first = keys[0] !== undefined && findIndexed(keys[0]) !== null ? 1 : 0
+    return first > 0 && keys.length === 1 ? null : describe(
       "getMany",
-      keys.join(", "),
+      keys.slice(first).join(", "),
       showOptions(options),
-      ({ entries }) => entries.map(showEntry(show)).join(", ")
-    ),
-  list: (range) => describe("list", nameRange(range), "", ({ entries }) => showValue(entries.map(({ key }) => key))),
+      ({ entries }) => entries.slice(first).map(showEntry(show)).join(", ")
+    )
+  },
+  list: (range) =>
+    describeLookup(range) ??
+      describe("list", nameRange(range), "", ({ entries }) => showValue(entries.map(({ key }) => key))),
   set: (key, value, options) => describe("set", key, ` = ${show(key, value)}${showOptions(options)}`),
   setMany: (entries) => describe("setMany", entries.map(([key, value]) => `${key} = ${show(key, value)}`).join(", ")),
   delete: (key, options) => describeDelete(describe("delete", key, showOptions(options))),

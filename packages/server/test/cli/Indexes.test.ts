@@ -39,7 +39,7 @@ it.live("indexes lists and counts, and --drop removes all keys of one", () =>
   })))
 
 // fails-with: import-copies-entries
-it.live("an export has the entries, which import skips, and set and import get the refusal of a duplicate", () =>
+it.live("an export has the entries, which import skips, as it does a duplicate that set is refused", () =>
   onNode(Effect.fnUntraced(function*() {
     const users = yield* makeUsers
     for (const name of ["a", "b"]) yield* run("set", `users/${name}`, `{"mail":"${name}"}`)
@@ -49,10 +49,12 @@ it.live("an export has the entries, which import skips, and set and import get t
     const { stderr, stdout } = yield* importFile(file)
     assert.deepStrictEqual([/^2 new, .* 3 skipped/.test(stdout), stderr.includes("--include")], [true, false], stdout)
     assert.deepStrictEqual([yield* readStore, Object.keys(before).length], [before, 5])
-    for (const write of [run("set", "users/c", '{"mail":"a"}'), importFile(toLine("users/c", '{"mail":"a"}'))]) {
-      const { status, stderr } = yield* write
-      assert.deepStrictEqual([status > 0, /another record .* on \["mail"\]/.test(stderr)], [true, true], stderr)
-    }
+    const refused = yield* run("set", "users/c", '{"mail":"a"}')
+    assert.isAbove(refused.status, 0)
+    assert.match(refused.stderr, /another record .* on \["mail"\]/)
     assert.match((yield* run("set", ".distkv/index/x", "1")).stderr, /only the store/)
     assert.deepStrictEqual(yield* readStore, before)
+    const mixed = yield* importFile([toLine("users/c", '{"mail":"a"}'), toLine("users/d", '{"mail":"d"}')].join("\n"))
+    assert.match(mixed.stdout, /^1 new, .* 1 skipped\nskipped 1 key whose unique value another record has: users\/c$/m)
+    assert.deepStrictEqual((yield* users.list()).entries.map(({ key }) => key), ["a", "b", "d"])
   })))

@@ -109,7 +109,11 @@ export class BatchWriter {
     return Effect.catch(this.#retry(this.#attempt(batch, sent)), (error) => {
       if (sent.size > 0) this.#tally.mayHaveStoredMore = true
       if (!isRefusal(error)) return Effect.fail(error)
-      if (batch.length === 1) return Effect.fail(this.#locate(error, batch[0]!))
+      if (batch.length === 1) {
+        return error.duplicate === undefined
+          ? Effect.fail(this.#locate(error, batch[0]!))
+          : Effect.sync(() => this.#tally.skipDuplicate(batch[0]!.key))
+      }
       const half = batch.length >> 1
       return Effect.forEach([batch.slice(0, half), batch.slice(half)], (part) => this.#storeBatch(part), {
         discard: true
@@ -178,7 +182,6 @@ export class BatchWriter {
     if (!isRefusal(error)) return error
     const reason = error.message.replace(/^(if|then)\[\d+\]: /, "")
     const message = `${nameInput(this.#flags.file)}, ${describePlace(record)}: ${reason}`
-    const { duplicate, tooLarge } = error
-    return new InvalidRequest({ message, ...(tooLarge === true && { tooLarge }), ...(duplicate && { duplicate }) })
+    return new InvalidRequest({ message, ...(error.tooLarge === true && { tooLarge: true }) })
   }
 }

@@ -16,8 +16,8 @@ export interface ReportFlags {
   readonly json: boolean
 }
 
-/** Further prefixes are only counted. */
-const maxPrefixes = 100
+/** Further prefixes and duplicates are only counted. */
+const maxListed = 100
 
 const kindNames: Readonly<Record<OwnRecord["kind"], string>> = {
   indexes: "entries of indexes, which the store makes itself",
@@ -33,7 +33,8 @@ export const countKeys = (count: number): string => `${formatCount(count)} ${cou
 
 export class Tally {
   readonly verdicts: Record<Verdict, number> = { new: 0, equal: 0, replaced: 0, kept: 0 }
-  readonly skips = { lease: 0, ttl: 0, internal: 0 }
+  readonly skips = { lease: 0, ttl: 0, internal: 0, duplicate: 0 }
+  readonly #duplicates: Array<string> = []
   readonly #prefixes = new Map<string, OwnRecord & { keys: number }>()
   /** The records whose Consul flags or namespaces are lost, and those of etcd without and with a value. */
   readonly #losses = { flags: 0, namespaces: 0, etcdEmpty: 0, etcdValues: 0 }
@@ -45,7 +46,7 @@ export class Tally {
   }
 
   get skipped(): number {
-    return this.skips.lease + this.skips.ttl + this.skips.internal
+    return this.skips.lease + this.skips.ttl + this.skips.internal + this.skips.duplicate
   }
 
   get total(): number {
@@ -64,7 +65,12 @@ export class Tally {
     const id = `${own.kind} ${own.prefix}`
     const known = this.#prefixes.get(id)
     if (known !== undefined) known.keys++
-    else if (this.#prefixes.size < maxPrefixes) this.#prefixes.set(id, { ...own, keys: 1 })
+    else if (this.#prefixes.size < maxListed) this.#prefixes.set(id, { ...own, keys: 1 })
+  }
+
+  /** A unique index has another record with the values of this one. */
+  skipDuplicate(key: string): void {
+    if (this.skips.duplicate++ < maxListed) this.#duplicates.push(key)
   }
 
   print(flags: ReportFlags): Effect.Effect<void> {
@@ -74,7 +80,14 @@ export class Tally {
     const skippedPrefixes = [...this.#prefixes.values()]
     return Effect.andThen(
       flags.json
-        ? printJson({ ...counts, replaced, skippedFor: skips, skippedPrefixes, dryRun: flags.dryRun })
+        ? printJson({
+          ...counts,
+          replaced,
+          skippedFor: skips,
+          skippedPrefixes,
+          duplicates: this.#duplicates,
+          dryRun: flags.dryRun
+        })
         : printLine([summary, ...this.#listDetails(flags)].join("\n")),
       Effect.forEach(this.#listNotices(), (text) => notice(text), { discard: true })
     )
@@ -102,7 +115,7 @@ export class Tally {
   }
 
   #listDetails({ dryRun, overwrite, withTtl }: ReportFlags): ReadonlyArray<string> {
-    const { skips: { internal, lease, ttl }, verdicts: { kept, replaced } } = this
+    const { skips: { duplicate, internal, lease, ttl }, verdicts: { kept, replaced } } = this
     const prefixes = [...this.#prefixes.values()]
     const [keep, replace] = dryRun ? ["would keep", "would replace"] : ["kept", "replaced"]
     const rows: ReadonlyArray<readonly [verb: string, keys: number, rest: string]> = [
@@ -110,6 +123,11 @@ export class Tally {
       overwrite
         ? [keep, kept, "whose imported value is empty (--allow-empty replaces such keys)"]
         : [keep, kept, "with another value (--overwrite replaces such keys)"],
+      [
+        "skipped",
+        duplicate,
+        `whose unique value another record has: ${this.#duplicates.map((key) => escapeField(key)).join(", ")}`
+      ],
       ["skipped", lease, "with a lease"],
       ["skipped", ttl, withTtl ? "whose TTL had ended" : "with a TTL (--with-ttl imports such keys)"],
       ...prefixes.map(({ keys, kind, prefix }) =>

@@ -14,7 +14,7 @@ for await (const message of kv.watch({ prefix: "flags/" }, { initial: true })) {
   if (message.type === "Started") break // from here on, "Changes" would follow
 }
 
-const users = kv.collection("users/", z.object({ name: z.string(), visits: z.int() }), { keepUnknownFields: true })
+const users = kv.collection("users/", z.object({ name: z.string(), visits: z.int() }))
 await users.set("ann", { name: "Ann", visits: 0 })
 await users.update("ann", (user) => ({ ...user, visits: user.visits + 1 })) // atomic
 const ann = await users.live("ann") // a copy in memory, kept current

@@ -17,6 +17,7 @@ export type {
   UpdateOptions,
   UpdateResult
 } from "./collections/CollectionCalls.ts"
+export { copyValue } from "./collections/Copy.ts"
 export { DecodeFailed } from "./collections/DecodeFailed.ts"
 export type {
   CollectionIndex,
@@ -31,7 +32,6 @@ export type {
 export type { AnyIndex } from "./collections/indexes/Lookups.ts"
 export { describeJsonLoss, isPlainObject } from "./collections/Json.ts"
 export { findKeyspace, toKeyspaceField } from "./collections/Keyspace.ts"
-export { noteCollection } from "./collections/Overlaps.ts"
 export {
   type AddMember,
   type AtRevision,

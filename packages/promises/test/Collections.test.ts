@@ -94,32 +94,27 @@ it("the schema may be asynchronous, come from Effect, throw, or be absent", asyn
   }
 })
 
-const listWarnings = async (prefixes: ReadonlyArray<string>): Promise<ReadonlyArray<string>> => {
-  const warnings: Array<string> = []
-  const kv = await openForTest({ memory: true, logLevel: "warn", log: ({ message }) => void warnings.push(message) })
-  for (const prefix of [...prefixes, ...prefixes]) kv.collection(prefix)
-  await kv.close()
-  return warnings
-}
-
 it.each([
-  [["user", "users"], '"user" also contains the keys of the collection "users"'],
-  [["users", "user", "username/"], '"user" also contains the keys of the collection "users"'],
-  [["shop/1", "shop/10/"], '"shop/1" also contains'],
-  [["queue/"], 'own keys below "queue/"'],
-  [["cron/mine/"], 'own keys below "cron/"'],
-  [["lock"], 'own keys below "lock/"']
-])("warns once of the prefixes %j", async (prefixes, words) => {
-  assert.deepStrictEqual((await listWarnings(prefixes)).map((warning) => warning.includes(words)), [true])
+  [[], "tenant/1", 'the keys of "tenant/12" too'],
+  [[], "größe", "does not end with a separator"],
+  [["users/"], "users/ann/", 'shares keys with the collection "users/"'],
+  [["users/ann/"], "users/", 'shares keys with the collection "users/ann/"'],
+  [[], "queue/", 'own keys below "queue/"'],
+  [[], "cron/mine/", 'own keys below "cron/"'],
+  [[], ".", 'own keys below ".distkv/"']
+])("after the prefixes %j, refuses %j unless it may overlap", async (earlier, prefix, words) => {
+  const kv = await openForTest()
+  for (const one of earlier) kv.collection(one)
+  assert.throws(() => kv.collection(prefix), DistKvError, words)
+  await kv.collection(prefix, undefined, { overlaps: true }).set("a", 1)
+  assert.throws(() => kv.collection(prefix), DistKvError, "overlaps: true")
 })
 
-it("does not warn of nested prefixes that end at a separator, or of unrelated ones", async () => {
-  const prefixes = ["", "user/", "users/", "users/ann/", "users/b", "a:", "a:b:", "orders", "queues/", "locks/", "c/"]
-  assert.isEmpty(await listWarnings(prefixes))
-})
-
-it("limits its warnings if each user has a collection", async () => {
-  assert.lengthOf(await listWarnings(Array.from({ length: 3000 }, (_, id) => `user/${id}`)), 10)
+it("accepts equal, empty and unrelated prefixes, and those that overlap one which allows it", async () => {
+  const kv = await openForTest()
+  kv.collection("a:", undefined, { overlaps: true })
+  const prefixes = ["", "user/", "users/", "users/", "a:b:", "queues/", "locks/", "c/", ""]
+  assert.deepStrictEqual(prefixes.map((prefix) => kv.collection(prefix).prefix), prefixes)
 })
 
 it("is named to those who store or count in an object without it", async () => {

@@ -36,20 +36,43 @@ it("lookups are typed by what is stored, and return what the schema reads", asyn
   assert.throws(() => kv.collection("", User, { indexes: { i: { on: ["team"] } } }), DistKvError, /must not be empty/)
 })
 
-it("a unique field that the schema would change is refused, also by update, op.set and a transaction", async () => {
+it("a unique field counts as the schema reads it, also for update, op.set and a transaction", async () => {
   const kv = await openForTest()
   const users = openUsers(kv)
-  await users.set("a", user("ann"))
+  await users.set("a", user("ANN"))
   const writes = [
     users.set("b", user("Ann")),
     users.update("b", () => user("Ann"), { initial: { ...user("bob"), team: "red" } }),
     kv.txn({ then: [users.op.set("b", user("Ann"))] }),
     kv.transaction(async (tx) => tx.collection(users).set("b", user("Ann")))
   ]
-  for (const { message } of await Promise.all(writes.map((write) => rejection("InvalidRequest", write)))) {
-    assert.match(message, /unique field "email".*Normalize it first/)
+  for (const { duplicate } of await Promise.all(writes.map((write) => rejection("InvalidRequest", write)))) {
+    assert.deepStrictEqual(duplicate, ["email"])
   }
   assert.isNull(await users.get("b"))
+  assert.strictEqual((await users.index.byEmail.get(["ann@example.com"]))?.key, "a")
+})
+
+it("times of any form are in the order in which they read", async () => {
+  const users = openUsers(await openForTest())
+  const given = { a: "2030-01-07T10:00:00+02:00", b: new Date("2030-01-07T08:15Z"), c: "2030-01-07T07:30:00-01:00" }
+  for (const [key, since] of Object.entries(given)) await users.set(key, { ...user(key), since })
+  const { entries } = await users.index.byTeam.list({ prefix: ["red"], to: new Date("2030-01-07T08:30Z") })
+  assert.deepStrictEqual(entries.map(({ key }) => key), ["a", "b"])
+})
+
+it("a record that an index would not find by what it reads as is refused", async () => {
+  const kv = await openForTest()
+  const Timer = z.object({ at: z.number().transform((seconds) => seconds * 1000), note: z.unknown().optional() })
+  const timers = kv.collection("timers/", Timer, { indexes: { byTime: { on: ["at"] } } })
+  assert.match((await rejection("InvalidRequest", timers.set("a", { at: 5 }))).message, /indexed field "at"/)
+  const nest = (depth: number): unknown => JSON.parse("[".repeat(depth) + "]".repeat(depth))
+  const untyped = kv.collection("timers/", undefined, { indexes: { byTime: { on: ["at"] } } })
+  for (const write of [timers.set("a", { at: 0, note: nest(100) }), untyped.set("a", { at: 0, note: nest(100) })]) {
+    assert.match((await rejection("InvalidRequest", write)).message, /more than 100 deep/)
+  }
+  await timers.set("b", { at: 0, note: nest(99) })
+  assert.deepStrictEqual((await timers.index.byTime.list()).entries.map(({ key }) => key), ["b"])
 })
 
 it("an old record that lacks a field with a default is in no index until it is written", async () => {

@@ -123,7 +123,7 @@ it.each<[string, StandardSchema, unknown]>([
   assert.deepStrictEqual(await values.list(), first)
 })
 
-it("defaults and unknown fields are stored, and derived fields are not", async () => {
+it("defaults are stored, and derived fields are not", async () => {
   const kv = await openForTest()
   const decrypt = <A extends { secret: string }>(one: A) => ({ ...one, plain: atob(one.secret) })
   const schemas: ReadonlyArray<StandardSchema> = [
@@ -132,8 +132,8 @@ it("defaults and unknown fields are stored, and derived fields are not", async (
     type({ secret: "string", n: "number = 1" }).pipe(decrypt)
   ]
   for (const schema of schemas) {
-    await kv.txn({ then: [kv.collection("", schema).op.set("a", { secret: "YQ==", other: 2 })] })
-    assert.strictEqual((await kv.get("a"))?.text(), '{"secret":"YQ==","other":2,"n":1}')
+    await kv.txn({ then: [kv.collection("", schema).op.set("a", { secret: "YQ==" })] })
+    assert.strictEqual((await kv.get("a"))?.text(), '{"secret":"YQ==","n":1}')
   }
 })
 

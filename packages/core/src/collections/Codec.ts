@@ -5,16 +5,14 @@ import { isByteArray } from "../domain/calls/Realms.ts"
 import { type Checked, invalid } from "../requests/Checks.ts"
 import { checkValue } from "../requests/WriteChecks.ts"
 import { copyValue } from "./Copy.ts"
-import type { Layout } from "./fields/Layout.ts"
+import type { Baseline } from "./fields/Baseline.ts"
 import { writeJson } from "./Json.ts"
 
 /** A stored value that a write replaces. */
 export interface ReplacedValue {
   readonly bytes: Uint8Array
-  /** What the function got for it, and may have changed since. It only saves reading the bytes again. */
-  readonly output?: unknown
-  /** Where its elements were, each time that the function got it. */
-  readonly layouts?: ReadonlyArray<Layout>
+  /** What a function has not seen of it. It is left out until a collection has read the value. */
+  readonly reading?: { readonly codec: object; readonly baseline: Baseline | null }
 }
 
 /** What an update has made its value from. */
@@ -35,8 +33,8 @@ export interface Codec<A, In = A> {
   readonly isSame?: (a: A, b: A) => boolean
   /** A result of `decode` as a JSON tree, if possible in the stored shape. It comes with `isSame`. */
   readonly toView?: (value: A) => Effect.Effect<unknown, string>
-  /** False if the schema never reads this part of a stored value, such as a total that it derives from others. */
-  readonly looksAt?: (bytes: Uint8Array, path: ReadonlyArray<string | number>) => Effect.Effect<boolean>
+  /** What a write would store for `bytes`, which were read as `value`. The default is to encode that value. */
+  readonly normalize?: (bytes: Uint8Array, value: A) => Effect.Effect<Uint8Array, string>
 }
 
 /** How a value is stored: as JSON, as the string that it encodes to, or as the bytes that it encodes to. */
@@ -128,6 +126,8 @@ export const schemaCodec = <A, R>(
       // A Schema that waits dies there.
       return Exit.hasDies(exit) ? encode(value) : Effect.flatMapEager(toReason(exit), plain.encode)
     },
-    decode: (bytes) => Effect.flatMapEager(plain.decode(bytes), (json) => toReason(provide(decode(json))))
+    // All results of a Schema may share one default.
+    decode: (bytes) =>
+      Effect.flatMapEager(plain.decode(bytes), (json) => Effect.mapEager(toReason(provide(decode(json))), copyValue))
   }
 }

@@ -19,9 +19,8 @@ import { IndexSet } from "./indexes/IndexSet.ts"
 import { makeIndexes, withIndexSlipChecks } from "./indexes/Lookups.ts"
 import { Keyspace, toKeyspaceField } from "./Keyspace.ts"
 import { optionNames } from "./Options.ts"
-import { noteCollection } from "./Overlaps.ts"
+import { claimPrefix } from "./Overlaps.ts"
 import { entries, getMany, list, watch } from "./Ranges.ts"
-import { UnknownFields } from "./UnknownFields.ts"
 import { update } from "./Update.ts"
 
 /**
@@ -145,6 +144,7 @@ interface Settings {
   readonly indexes?: unknown
   readonly format?: ValueFormat | undefined
   readonly keepUnknownFields?: boolean | undefined
+  readonly overlaps?: boolean | undefined
 }
 
 /** Makes a collection with any codec. */
@@ -161,10 +161,13 @@ export const makeCollection = <A, In>(
   if (keeps instanceof InvalidRequest) return keeps
   const isJson = (settings?.format ?? "json") === "json"
   if (keeps && !isJson) return invalid('keepUnknownFields needs the format "json"')
-  const seeksFields = isJson && codec.isSame !== undefined && settings?.keepUnknownFields !== false
   const indexes = IndexSet.make(kv, prefix, settings?.indexes, isJson)
   if (indexes instanceof InvalidRequest) return indexes
-  const keys = new Keyspace(prefix, codec, seeksFields ? new UnknownFields(kv, prefix, codec, keeps) : null, indexes)
+  const overlaps = checkFlag("overlaps", settings?.overlaps)
+  if (overlaps instanceof InvalidRequest) return overlaps
+  const overlap = overlaps ? null : claimPrefix(kv, prefix)
+  if (overlap !== null) return overlap
+  const keys = new Keyspace(prefix, codec, isJson && settings?.keepUnknownFields !== false, indexes)
   const reads = makeReads(kv, keys)
   return {
     prefix,
@@ -189,9 +192,9 @@ interface Stored {
 export const Collection: {
   /**
    * The keys below `prefix`, with values of a Schema. They are stored as JSON, unless `format` is `text` or `bytes`.
-   * The Schema must then encode to a string or a `Uint8Array`. With `keepUnknownFields`, `update` and transactions keep
-   * the stored fields that the Schema lacks. If it is not given, they drop them, with a warning. `indexes` names
-   * fields of the encoded value, and the first call declares them to the store.
+   * The Schema must then encode to a string or a `Uint8Array`. `update` and transactions keep the stored
+   * fields that the Schema lacks, unless `keepUnknownFields` is false. `indexes` names fields of the encoded value, and
+   * the first call declares them to the store. A prefix that may share keys with another is refused without `overlaps`.
    */
   readonly make: <
     A,
@@ -206,6 +209,7 @@ export const Collection: {
     options?: {
       readonly format?: Format | undefined
       readonly keepUnknownFields?: boolean | undefined
+      readonly overlaps?: boolean | undefined
       readonly indexes?: Definitions | undefined
     }
   ) => Effect.Effect<Collection<A, A, IndexTypes<Encoded, Definitions>>, InvalidRequest, DistKv | RD | RE>
@@ -215,14 +219,12 @@ export const Collection: {
     schema: Schema.Codec<A, unknown, RD, RE>,
     options?: Settings
   ) {
-    yield* checkOptions(options, ["format", "keepUnknownFields", "indexes"])
+    yield* checkOptions(options, ["format", "keepUnknownFields", "overlaps", "indexes"])
     if (!Schema.isSchema(schema)) return yield* refuse(`the second argument ${schemaRule}`)
     const codec = schemaCodec<A, RD | RE>(schema, options?.format ?? "json", yield* Effect.context<RD | RE>())
     const kv = yield* Effect.tap(DistKv, learnStore)
     const collection = codec instanceof InvalidRequest ? codec : makeCollection(kv, prefix, codec, options)
     if (collection instanceof InvalidRequest) return yield* collection
-    const warning = noteCollection(kv, prefix)
-    if (warning !== null) yield* Effect.logWarning(warning)
     const index = withIndexSlipChecks(kv, prefix, collection.index) as never
     return withSlipChecks(kv, { ...collection, index }, describeCollection(prefix))
   })

@@ -5,12 +5,12 @@ import type { InvalidRequest } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { keysWith } from "../domain/KeyInterval.ts"
 import { invalid } from "../requests/Checks.ts"
-import { type Codec, type Replaced, runCodec } from "./Codec.ts"
+import { type Codec, type Replaced, type ReplacedValue, runCodec } from "./Codec.ts"
 import type { CollectionEntry, CollectionRange } from "./CollectionCalls.ts"
+import { copyValue } from "./Copy.ts"
 import { DecodeFailed } from "./DecodeFailed.ts"
-import { captureLayout, type Layout } from "./fields/Layout.ts"
+import { type Baseline, keepUntouched, takeBaseline } from "./fields/Baseline.ts"
 import type { IndexSet } from "./indexes/IndexSet.ts"
-import type { UnknownFields } from "./UnknownFields.ts"
 
 /** The field in which a collection of either API has its `Keyspace`, for transactions. A spread copies it. */
 const keyspaceField = Symbol("distkv.keyspace")
@@ -24,18 +24,13 @@ export class Keyspace<A, In> {
   readonly prefix: string
   readonly indexes: IndexSet | null
   private readonly codec: Codec<A, In>
-  private readonly unknownFields: UnknownFields<A, In> | null
+  private readonly keepsUnknownFields: boolean
 
-  constructor(
-    prefix: string,
-    codec: Codec<A, In>,
-    unknownFields: UnknownFields<A, In> | null,
-    indexes: IndexSet | null
-  ) {
+  constructor(prefix: string, codec: Codec<A, In>, keepsUnknownFields: boolean, indexes: IndexSet | null) {
     this.indexes = indexes
     this.prefix = prefix
     this.codec = codec
-    this.unknownFields = unknownFields
+    this.keepsUnknownFields = keepsUnknownFields
   }
 
   /** Anything but a string is passed on, so that the store refuses it, and no key ends in "undefined". */
@@ -60,12 +55,38 @@ export class Keyspace<A, In> {
 
   /** Returns an `Exit` if the codec does. */
   encode(key: string, value: In, replaced?: Replaced<A>): Effect.Effect<Uint8Array, InvalidRequest> {
-    const { codec, unknownFields } = this
-    const encode = (given: In): Effect.Effect<Uint8Array, string> =>
-      unknownFields !== null && replaced !== undefined && "bytes" in replaced
-        ? unknownFields.encode(given, replaced)
-        : codec.encode(given, replaced)
-    return this.finish(key, runCodec(encode, value))
+    const { codec } = this
+    const encode = (own: In) => this.checkIndexed(runCodec((given: In) => codec.encode(given, replaced), own))
+    const isUpdate = this.keepsUnknownFields && replaced !== undefined && "bytes" in replaced
+    if (!isUpdate || (replaced.reading?.codec === codec && replaced.reading.baseline === null)) {
+      return this.nameKey(key, encode(value))
+    }
+    // The caller may change its value while the codec waits.
+    const merge = (own: In) =>
+      Effect.flatMapEager(encode(own), (next) =>
+        Effect.flatMapEager(
+          this.findBaseline(replaced),
+          (baseline) => baseline === null ? Effect.succeed(next) : keepUntouched(codec, baseline, own, next)
+        ))
+    return this.nameKey(key, runCodec((given: In) => merge(copyValue(given)), value))
+  }
+
+  /** Call it before a function gets `value`, which was read from `bytes`, if it may replace that value. */
+  show(bytes: Uint8Array, value: A): Effect.Effect<ReplacedValue> {
+    const { codec } = this
+    return this.keepsUnknownFields
+      ? Effect.mapEager(takeBaseline(codec, bytes, value), (baseline) => ({ bytes, reading: { codec, baseline } }))
+      : Effect.succeed({ bytes })
+  }
+
+  /** A transaction may have read the value in another way. If this schema cannot read it, it is replaced as a whole. */
+  private findBaseline({ bytes, reading }: ReplacedValue): Effect.Effect<Baseline | null> {
+    const { codec } = this
+    if (reading?.codec === codec) return Effect.succeed(reading.baseline)
+    return Effect.catchEager(
+      Effect.flatMapEager(runCodec(codec.decode, bytes), (value) => takeBaseline(codec, bytes, value)),
+      () => Effect.succeed(null)
+    )
   }
 
   checkLease(options: LeaseOption | undefined): Effect.Effect<void, InvalidRequest> {
@@ -74,26 +95,19 @@ export class Keyspace<A, In> {
     ))
   }
 
-  /** Call it before a function gets a value that it may replace. */
-  captureLayouts(value: A): ReadonlyArray<Layout> {
-    return this.unknownFields === null ? [] : [captureLayout(value)]
-  }
-
-  /** Call it after the write of a value that has replaced another. */
-  warnOfDroppedField(): Effect.Effect<void> {
-    return this.unknownFields?.losses.warn() ?? Effect.void
-  }
-
   /** Returns an `Exit` unless the codec has to wait. */
   encodeNow(key: string, value: In): Effect.Effect<Uint8Array, InvalidRequest> {
-    return this.finish(key, runCodec(this.codec.encodeNow ?? this.codec.encode, value))
+    return this.nameKey(key, this.checkIndexed(runCodec(this.codec.encodeNow ?? this.codec.encode, value)))
   }
 
-  /** Adds the check of unique fields, and names the key in an error. */
-  private finish(key: string, encoded: Effect.Effect<Uint8Array, string>): Effect.Effect<Uint8Array, InvalidRequest> {
+  private checkIndexed(encoded: Effect.Effect<Uint8Array, string>): Effect.Effect<Uint8Array, string> {
     const { codec, indexes } = this
+    return indexes === null ? encoded : Effect.flatMapEager(encoded, (bytes) => indexes.checkRecord(codec, bytes))
+  }
+
+  private nameKey(key: string, encoded: Effect.Effect<Uint8Array, string>): Effect.Effect<Uint8Array, InvalidRequest> {
     return Effect.mapErrorEager(
-      indexes === null ? encoded : Effect.flatMapEager(encoded, (bytes) => indexes.checkNormalized(codec, bytes)),
+      encoded,
       (reason) => invalid(`the value for ${JSON.stringify(this.toFull(key))} does not encode: ${reason}`)
     )
   }

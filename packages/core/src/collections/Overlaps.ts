@@ -1,56 +1,40 @@
-/** Finds collections that share keys by mistake, with distkv itself or with each other. */
+/** Refuses collections that would share keys by mistake, with distkv itself or with each other. */
+import type { InvalidRequest } from "../DistKvError.ts"
 import { ownPrefixes } from "../domain/indexes/Definition.ts"
+import { invalid } from "../requests/Checks.ts"
 import { identifyStore } from "../requests/StoreIdentity.ts"
 
 /** A program may make a collection for each of its users. */
 const maxPrefixes = 1000
-const maxWarnings = 10
 
-interface Known {
-  readonly prefixes: Set<string>
-  /** The prefixes that a warning has told the user to change. */
-  readonly warned: Set<string>
-}
+const prefixesByStore = new WeakMap<object, Set<string>>()
 
-const knownByStore = new WeakMap<object, Known>()
-
-/** Any other last character counts as a separator. The empty prefix selects all keys on purpose. */
-const endsWithinName = (prefix: string): boolean => /[\p{L}\p{M}\p{N}]$/u.test(prefix)
-
-type Overlap = readonly [prefixToChange: string, warning: string]
-
-const findOwnOverlap = (prefix: string): Overlap | null => {
-  const own = ownPrefixes.find((one) => prefix.startsWith(one) || (prefix !== "" && one.startsWith(prefix)))
-  return own === undefined ? null : [
-    prefix,
-    `the collection ${JSON.stringify(prefix)} overlaps distkv's own keys below "${own}", so it may list or ` +
-    "overwrite them: choose another prefix"
-  ]
-}
-
-const findOtherOverlap = (prefix: string, { prefixes, warned }: Known): Overlap | null => {
-  for (const other of prefixes) {
-    const [outer, inner] = other.length < prefix.length ? [other, prefix] : [prefix, other]
-    if (!inner.startsWith(outer) || !endsWithinName(outer) || warned.has(outer)) continue
-    return [
-      outer,
-      `the collection ${JSON.stringify(outer)} also contains the keys of the collection ${JSON.stringify(inner)}: ` +
-      'end each prefix with a separator, such as "/". That changes the keys, so move any stored records'
-    ]
+const findOverlap = (prefix: string, others: ReadonlySet<string>): string | null => {
+  const overlaps = (other: string): boolean => prefix.startsWith(other) || other.startsWith(prefix)
+  // Any other last character counts as a separator.
+  if (/[\p{L}\p{M}\p{N}]$/u.test(prefix)) {
+    return `does not end with a separator, such as "/", so it would have the keys of ${
+      JSON.stringify(`${prefix}2`)
+    } too`
   }
-  return null
+  const own = ownPrefixes.find(overlaps)
+  if (own !== undefined) return `overlaps distkv's own keys below "${own}"`
+  const other = [...others].find(overlaps)
+  return other === undefined ? null : `shares keys with the collection ${JSON.stringify(other)}`
 }
 
-/** Notes a new collection of this store. Returns a warning at most once for each prefix that should change. */
-export const noteCollection = (kv: object, prefix: string): string | null => {
+/** Notes the prefix of a new collection of this store. The empty one selects all keys on purpose. */
+export const claimPrefix = (kv: object, prefix: string): InvalidRequest | null => {
   const store = identifyStore(kv)
-  const known = knownByStore.get(store) ?? { prefixes: new Set(), warned: new Set() }
-  knownByStore.set(store, known)
-  const { prefixes, warned } = known
-  if (prefixes.has(prefix) || warned.has(prefix) || warned.size >= maxWarnings) return null
-  const overlap = findOwnOverlap(prefix) ?? findOtherOverlap(prefix, known)
+  const prefixes = prefixesByStore.get(store) ?? prefixesByStore.set(store, new Set()).get(store)!
+  if (prefix === "" || prefixes.has(prefix)) return null
+  const overlap = findOverlap(prefix, prefixes)
+  if (overlap !== null) {
+    return invalid(
+      `the collection ${JSON.stringify(prefix)} ${overlap}. If it has records already, or you mean that, pass ` +
+        "overlaps: true. Otherwise choose another prefix"
+    )
+  }
   if (prefixes.size < maxPrefixes) prefixes.add(prefix)
-  if (overlap === null) return null
-  warned.add(overlap[0])
-  return overlap[1]
+  return null
 }

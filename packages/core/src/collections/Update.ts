@@ -19,6 +19,7 @@ import type { Replaced } from "./Codec.ts"
 import type { UpdateError, UpdateOptions, UpdateResult } from "./CollectionCalls.ts"
 import { copyValue } from "./Copy.ts"
 import type { DecodeFailed } from "./DecodeFailed.ts"
+import { removeMarks } from "./fields/Marks.ts"
 import type { Keyspace } from "./Keyspace.ts"
 import { optionNames } from "./Options.ts"
 
@@ -59,7 +60,10 @@ const takeStep = <A, In>(
   const change = (current: A, replaced: Replaced<A>): Effect.Effect<Next<In>, Refusal> => {
     const value = f(current)
     if (Predicate.isPromiseLike(value)) return Effect.fail(refuseAsyncChange("update"))
-    return Effect.mapEager(keys.encode(key, value, replaced), (bytes) => ({ value, bytes }))
+    return Effect.mapEager(keys.encode(key, value, replaced), (bytes) => {
+      if ("bytes" in replaced && replaced.reading?.baseline?.objects.size) removeMarks(value)
+      return { value, bytes }
+    })
   }
   // The function may change its argument and be called again, so it gets a copy.
   if (entry === null) return initial === undefined ? null : makeStep(null, change(copyValue(initial), { initial }))
@@ -68,7 +72,7 @@ const takeStep = <A, In>(
     bytes,
     Effect.flatMapEager(
       keys.decode(owned(entry)),
-      ({ value }) => change(value, { bytes, output: value, layouts: keys.captureLayouts(value) })
+      ({ value }) => Effect.flatMapEager(keys.show(bytes, value), (replaced) => change(value, replaced))
     )
   )
 }
@@ -103,7 +107,6 @@ export const update = Effect.fnUntraced(function*<A, In>(
     if (next === null) return yield* new KeyNotFound({ key: keys.toFull(key), revision })
     if (!(next instanceof Pending)) {
       const { value } = yield* next
-      yield* keys.warnOfDroppedField()
       return { value, revision }
     }
     // A user's own `modify` returns the work like any other result.

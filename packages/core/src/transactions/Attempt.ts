@@ -4,7 +4,7 @@
  * Each method takes effect when it is called, not when its Effect runs. So a read sees exactly the writes before it.
  */
 import { Effect, Exit } from "effect"
-import type { Layout } from "../collections/fields/Layout.ts"
+import type { ReplacedValue } from "../collections/Codec.ts"
 import type { Keyspace } from "../collections/Keyspace.ts"
 import type { DeleteOptions, ListResult } from "../DistKv.ts"
 import { type Compacted, CompareFailed, InvalidRequest, type ReadError } from "../DistKvError.ts"
@@ -18,7 +18,7 @@ import { checkOptions, refuse } from "../recipes/Arguments.ts"
 import { attachNames, checkSetAttachment } from "../requests/AttachChecks.ts"
 import { type Checked, checkRevision, invalid, keyOf } from "../requests/Checks.ts"
 import { checkGuard, checkOperation } from "../requests/TxnChecks.ts"
-import { isSameBytes, owned } from "../requests/Values.ts"
+import { owned } from "../requests/Values.ts"
 import { checkValue } from "../requests/WriteChecks.ts"
 import { type DeleteOp, Guard, type SetOp } from "../Txn.ts"
 import type { Deadline } from "./Deadline.ts"
@@ -53,10 +53,9 @@ export class Attempt {
   /** The caller's own guards. */
   readonly guards: Array<Guard> = []
   /** The value that the function last got for each key, unless it has deleted the key since. */
-  readonly shown: Map<string, { readonly bytes: Uint8Array; readonly layouts: Array<Layout>; output?: unknown }> =
-    new Map()
+  readonly shown: Map<string, ReplacedValue> = new Map()
   /** The collections that it has written to. */
-  readonly collections: Set<Pick<Keyspace<unknown, never>, "indexes" | "warnOfDroppedField">> = new Set()
+  readonly collections: Set<Pick<Keyspace<unknown, never>, "indexes">> = new Set()
   /** True once the function has returned. The code that it has left running may still read and write. */
   hasReturned = false
   isOver = false
@@ -166,9 +165,7 @@ export class Attempt {
   }
 
   private show(entry: Entry): Entry {
-    const earlier = this.shown.get(entry.key)
-    const layouts = earlier !== undefined && isSameBytes(earlier.bytes, entry.value) ? earlier.layouts : []
-    if (!this.reads.hasTooManyEntries) this.shown.set(entry.key, { bytes: entry.value, layouts })
+    if (!this.reads.hasTooManyEntries) this.shown.set(entry.key, { bytes: entry.value })
     return owned(entry)
   }
 

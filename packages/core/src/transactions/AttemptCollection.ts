@@ -12,6 +12,7 @@ import type { LeaseOption, ListResult } from "../DistKv.ts"
 import type { Compacted, ReadError } from "../DistKvError.ts"
 import { capture } from "../domain/calls/Capture.ts"
 import { type Checked, invalid } from "../requests/Checks.ts"
+import { isSameBytes } from "../requests/Values.ts"
 import type { Attempt } from "./Attempt.ts"
 import { lookUpWithin } from "./AttemptIndex.ts"
 import type { Encoded } from "./Write.ts"
@@ -47,7 +48,7 @@ export class AttemptCollection<A, In> {
       (entry) =>
         entry === null
           ? Effect.succeed(null)
-          : Effect.mapEager(this.keys.decode(entry), (decoded) => this.show(decoded))
+          : Effect.flatMapEager(this.keys.decode(entry), (decoded) => this.show(decoded, entry.value))
     )
   }
 
@@ -90,10 +91,12 @@ export class AttemptCollection<A, In> {
   }
 
   private showPage(page: ListResult, onInvalid: CollectionListOptions["onInvalid"]): Read<CollectionPage<A>> {
-    return Effect.map(decodePage(this.keys, page, onInvalid), (decoded) => {
-      for (const entry of decoded.entries) this.show(entry)
-      return decoded
-    })
+    const { keys } = this
+    const stored = new Map(page.entries.map(({ key, value }) => [keys.toRelative(key), value]))
+    return Effect.tap(
+      decodePage(keys, page, onInvalid),
+      ({ entries }) => Effect.forEach(entries, (entry) => this.show(entry, stored.get(entry.key)!), { discard: true })
+    )
   }
 
   /** A value for a key that the function has read counts as an update of what it got. */
@@ -104,11 +107,13 @@ export class AttemptCollection<A, In> {
     return Effect.flatMapEager(keys.checkLease(options), () => keys.encode(key, value, replaced))
   }
 
-  private show(entry: CollectionEntry<A>): CollectionEntry<A> {
-    const shown = this.attempt.shown.get(this.keys.toFull(entry.key))
-    if (shown === undefined) return entry
-    shown.output = entry.value
-    shown.layouts.push(...this.keys.captureLayouts(entry.value))
-    return entry
+  private show(entry: CollectionEntry<A>, bytes: Uint8Array): Effect.Effect<CollectionEntry<A>> {
+    const { attempt: { shown }, keys } = this
+    const key = keys.toFull(entry.key)
+    return Effect.mapEager(keys.show(bytes, entry.value), (replaced) => {
+      // The function may have deleted the key, or read another value of it, while the codec waited.
+      if (shown.has(key) && isSameBytes(shown.get(key)!.bytes, bytes)) shown.set(key, replaced)
+      return entry
+    })
   }
 }

@@ -59,10 +59,7 @@ const repeat = Effect.fnUntraced(function*<A, E, R>(
     const sendNow = () => turn.commit(commit, (whole) => sendCommit(kv, whole, deadline))
     const send = () => Effect.flatMapEager(attempt.checkLateWrites(), sendNow)
     const { revision, succeeded } = yield* repeatIfShed(deadline, send, () => turn.leaveLines())
-    if (succeeded) {
-      for (const collection of attempt.collections) yield* collection.warnOfDroppedField()
-      return exit.value
-    }
+    if (succeeded) return exit.value
     yield* checkOwnGuards(kv, attempt.guards, deadline)
     yield* turn.afterConflict(attempt, revision)
   }

@@ -38,7 +38,7 @@ export interface TransactionCollection<A, In = A, Indexes = unknown> {
   ) => Effect.Effect<CollectionPage<A>, ReadError | DecodeFailed>
   /** The collection's indexes. A lookup after a write to the collection is refused. */
   readonly index: TransactionIndexes<A, Indexes>
-  /** If the transaction has read the key, `keepUnknownFields` applies as in `update`. */
+  /** If the transaction has read the key, it changes only what differs from that, as `update` does. */
   readonly set: (
     key: string,
     value: In,

@@ -132,7 +132,10 @@ withStore("a bad definition gets an error that names the cause", function*() {
     assert.match(yield* failure(Collection.make(prefix, Schema.String, { indexes: indexes as never, format })), message)
   }
   yield* (yield* makeIssues).index.byVotes.ready()
-  const nested = yield* Collection.make("issues/a", Schema.Unknown, { indexes: { a: { on: ["a"] }, b: { on: ["b"] } } })
+  const nested = yield* Collection.make("issues/a", Schema.Unknown, {
+    overlaps: true,
+    indexes: { a: { on: ["a"] }, b: { on: ["b"] } }
+  })
   assert.match(yield* failure(Effect.all([nested.index.a.ready(), nested.index.b.ready()])), /4 indexes cover one key/)
 })
 
@@ -210,7 +213,7 @@ withStore("a unique field that reads back as another string is refused, unless i
   const users = yield* Collection.make("users/", Schema.Struct({ mail: lower, pin: Schema.StringFromBase64 }), {
     indexes: { byMail: { on: ["mail"], unique: true }, byPin: { on: ["pin"], unique: true } }
   })
-  assert.match(yield* failure(users.set("a", { mail: "Ann", pin: "1" })), /unique field "mail".*Normalize it first/)
+  assert.match(yield* failure(users.set("a", { mail: "Ann", pin: "1" })), /indexed field "mail" cannot be stored/)
   yield* users.set("a", { mail: "ann", pin: "1" })
 })
 

@@ -220,13 +220,10 @@ withStore("the types follow the schema and the options", function*() {
   assert.match(yield* failure(wrong.set("a", 1)), /^InvalidRequest: .*needs a string/)
 })
 
-withStore("warns once of a prefix that overlaps another by mistake", function*() {
-  const warnings: Array<unknown> = []
-  const logger = Logger.layer([Logger.make(({ message }) => warnings.push(message))])
-  for (const prefix of ["users", "user", "users", "user", "lock/"]) {
-    yield* Effect.provide(Collection.make(prefix, Schema.Int), logger)
+withStore("refuses a prefix that would share keys, unless that is meant", function*() {
+  yield* Collection.make("users/", Schema.Int)
+  for (const prefix of ["user", "users/ann/", "lock/"]) {
+    assert.match(yield* failure(Collection.make(prefix, Schema.Int)), /^InvalidRequest: .*overlaps: true/)
+    yield* Collection.make(prefix, Schema.Int, { overlaps: true })
   }
-  assert.lengthOf(warnings, 2)
-  assert.include(String(warnings[0]), '"user" also contains the keys of the collection "users"')
-  assert.include(String(warnings[1]), 'own keys below "lock/"')
 })

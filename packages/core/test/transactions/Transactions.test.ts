@@ -66,7 +66,7 @@ inMemory("a function that returns no Effect is refused", function*() {
   }
 })
 
-inMemory("keepUnknownFields keeps what a Schema lacks, and lets it remove what it knows (I227)", function*(kv) {
+inMemory("an update keeps what a Schema lacks, and can remove what it knows (I227)", function*(kv) {
   class Home extends Schema.Class<Home>("Home")({ city: Schema.String }) {}
   const User = Schema.Struct({
     since: Schema.Date,
@@ -74,7 +74,7 @@ inMemory("keepUnknownFields keeps what a Schema lacks, and lets it remove what i
     nick: Schema.OptionFromOptionalKey(Schema.String),
     mailTo: Schema.optionalKey(Schema.String)
   }).pipe(Schema.encodeKeys({ mailTo: "mail_to" }))
-  const users = yield* Collection.make("users/", User, { keepUnknownFields: true })
+  const users = yield* Collection.make("users/", User)
   const kept = { since: new Date(0).toISOString(), home: { city: "Oslo", zip: 1 }, plan: { seats: [2] } }
   const change = ({ mailTo: _, ...user }: typeof User.Type): typeof User.Type => ({ ...user, nick: Option.none() })
   const inTransaction = Transaction.run((tx) =>
@@ -88,6 +88,29 @@ inMemory("keepUnknownFields keeps what a Schema lacks, and lets it remove what i
     yield* update
     assert.deepStrictEqual(JSON.parse(Buffer.from((yield* kv.get("users/ann")).value).toString()), kept)
   }
+})
+
+inMemory("objects in options keep what a Schema lacks, and a new instance is refused (I250)", function*(kv) {
+  class Home extends Schema.Class<Home>("Home")({ city: Schema.String }) {}
+  const Place = Schema.Struct({ city: Schema.String })
+  const User = Schema.Struct({ home: Home, work: Schema.OptionFromNullOr(Place), last: Schema.Option(Place) })
+  const users = yield* Collection.make("users/", User)
+  const toStored = (city: string) =>
+    JSON.stringify({
+      home: { city: "Oslo", zip: 1 },
+      work: { city, zip: 2 },
+      last: { _tag: "Some", value: { city, zip: 3 } }
+    })
+  yield* kv.set("users/ann", toStored("Oslo"))
+  const move = (place: typeof Place.Type) => ({ ...place, city: "Rome" })
+  yield* users.update("ann", ({ home, last, work }) => ({
+    home,
+    work: Option.map(work, move),
+    last: Option.map(last, move)
+  }))
+  assert.strictEqual(Buffer.from((yield* kv.get("users/ann")).value).toString(), toStored("Rome"))
+  const rebuilt = users.update("ann", (user) => ({ ...user, home: new Home(move(user.home)) }))
+  assert.match((yield* Effect.flip(rebuilt)).message, /would lose the stored field "home.zip"/)
 })
 
 class Names extends Context.Service<Names, {

@@ -12,9 +12,14 @@ export interface CollectionOptions {
   readonly format?: "json" | "text" | "bytes" | undefined
   /**
    * `update` and transactions keep the stored fields that the schema does not know, such as those of a newer version of
-   * your service. Default: they drop them, and the first one logs a warning.
+   * your service. With false, they store the whole record as `set` does, which a migration needs. Default: true.
    */
   readonly keepUnknownFields?: boolean | undefined
+  /**
+   * Allows a prefix that may share keys: one that ends in a letter or a digit, or overlaps distkv's own keys or another
+   * collection of this process. Default: false.
+   */
+  readonly overlaps?: boolean | undefined
 }
 
 /** The error for a stored value that is not valid. */

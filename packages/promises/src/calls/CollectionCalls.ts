@@ -11,7 +11,6 @@ import {
   findKeyspace,
   findUnknownName,
   makeCollection,
-  noteCollection,
   plainCodec,
   toKeyspaceField
 } from "@distkv/core/internal/contract"
@@ -36,7 +35,7 @@ export const makeCodec = <In, A>(
   clockChecks: ClockChecks,
   options?: Plain.CollectionOptions
 ): Codec<A, In> => {
-  const { format, keepUnknownFields: _, ...others } = capture(options) ?? {}
+  const { format, keepUnknownFields: _, overlaps: __, ...others } = capture(options) ?? {}
   const unknown = findUnknownName(others, new Set())
   if (unknown !== undefined) throw toError(invalid(`unknown option ${JSON.stringify(unknown)}`))
   const plain = orThrow(plainCodec(format))
@@ -100,8 +99,6 @@ export const makeCollectionCall = (
     const values = orThrow(
       makeCollection(kv, prefix, makeCodec(schema, clockChecks, settings), { ...settings, indexes })
     )
-    const warning = noteCollection(kv, prefix)
-    if (warning !== null) runner.fork(Effect.logWarning(warning))
     const { absent, key, op, present } = values
     return withSlipChecks<Plain.Collection<A, In>>(kv, runner, describeCollection(prefix), {
       ...toKeyspaceField(findKeyspace(values)),

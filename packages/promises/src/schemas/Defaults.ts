@@ -2,9 +2,10 @@
  * Makes a value read the same each time, by storing its defaults with it. A Standard Schema does not tell which of them
  * are constant, and two readings of a clock or a coin may agree. So all are stored.
  */
-import { describeJsonLoss, isPlainObject } from "@distkv/core/internal/contract"
+import { describeJsonLoss } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
 import type { ClockChecks } from "./ClockChecks.ts"
+import { observe } from "./Observation.ts"
 import { compare, type Difference, findName, isSame, locate, patch, readAt, toTree, type Tree } from "./Trees.ts"
 import { type Read, tryReading } from "./Validate.ts"
 
@@ -16,36 +17,11 @@ const findDefaults = (
   read: Read,
   input: Tree,
   added: ReadonlyArray<Difference>
-): Effect.Effect<ReadonlyArray<Difference>> => {
-  if (added.length === 0) return Effect.succeed([])
-  const sought = new Map<Tree, Set<string | symbol>>()
-  /** Objects that were enumerated first, as by a spread: the schema then looks for fields in a copy. */
-  const copied = new Set<Tree>()
-  const observe = (tree: Tree): unknown => {
-    if (Array.isArray(tree)) return tree.map(observe)
-    if (!isPlainObject(tree)) return tree
-    const names = new Set<string | symbol>()
-    sought.set(tree, names)
-    const note = <A>(trap: (target: object, name: string | symbol) => A) => (target: object, name: string | symbol) => {
-      names.add(name)
-      return trap(target, name)
-    }
-    return new Proxy(Object.fromEntries(Object.entries(tree).map(([name, part]) => [name, observe(part)])), {
-      get: note(Reflect.get),
-      has: note(Reflect.has),
-      getOwnPropertyDescriptor: note(Reflect.getOwnPropertyDescriptor),
-      ownKeys: (target) => {
-        if (!Object.keys(target).some((name) => names.has(name))) copied.add(tree)
-        return Reflect.ownKeys(target)
-      }
-    })
-  }
-  return Effect.mapEager(tryReading(read, observe(input)), () =>
-    added.filter(({ path }) => {
-      const parent = readAt(input, path.slice(0, -1))
-      return copied.has(parent) || sought.get(parent)?.has(findName(path)) === true
-    }))
-}
+): Effect.Effect<ReadonlyArray<Difference>> =>
+  added.length === 0 ? Effect.succeed([]) : Effect.mapEager(
+    observe(read, input),
+    ({ copies, seeks }) => added.filter(({ path }) => copies(path) || seeks(path))
+  )
 
 /** Adds those parts of the output to the input that read back as they are. A default may also be transformed. */
 const fillIn = Effect.fnUntracedEager(function*(

@@ -1,13 +1,15 @@
-/** A Standard Schema cannot encode. So a write stores its input, once the stored form has been found to read well. */
+/** A Standard Schema cannot encode. So a write stores its input, in the form in which it reads. */
 import type { Codec, Replaced } from "@distkv/core/internal/contract"
 import { Effect, Exit } from "effect"
 import { types } from "node:util"
 import type { StandardSchema } from "../api/StandardSchema.ts"
 import type { ClockChecks } from "./ClockChecks.ts"
 import { fixDefaults } from "./Defaults.ts"
-import { isSame, type Path, readAt, toTree, type Tree } from "./Trees.ts"
+import { KnownInputs } from "./KnownInputs.ts"
+import { toNormalForm } from "./NormalForm.ts"
+import { isSame, toTree } from "./Trees.ts"
 import { checkUntouched, type Reading, readInitial } from "./Untouched.ts"
-import { makeValidate, type Read, tryReading } from "./Validate.ts"
+import { makeValidate, type Read } from "./Validate.ts"
 
 const dateRemedy = " (JSON stores a Date as a string, so the schema must accept one, as z.coerce.date() does)"
 
@@ -15,22 +17,6 @@ const dateRemedy = " (JSON stores a Date as a string, so the schema must accept 
 const hasDate = (value: unknown): boolean =>
   typeof value === "object" && value !== null &&
   ("toJSON" in value ? types.isDate(value) : Object.values(value).some(hasDate))
-
-/** Puts a getter into the input, to see whether the schema reads that part. */
-const looksAt = (read: Read, input: Tree, path: Path): Effect.Effect<boolean> => {
-  if (path.length === 0) return Effect.succeed(true)
-  let [value, hasLooked] = [readAt(input, path), false]
-  Object.defineProperty(readAt(input, path.slice(0, -1)), path.at(-1)!, {
-    get: (): Tree => {
-      hasLooked = true
-      return value
-    },
-    set: (next: Tree): void => {
-      value = next
-    }
-  })
-  return Effect.mapEager(tryReading(read, input), () => hasLooked)
-}
 
 export const makeStandardCodec = <In, A>(
   schema: StandardSchema<In, A>,
@@ -46,7 +32,8 @@ export const makeStandardCodec = <In, A>(
       plain.decode(bytes),
       (input) => Effect.mapEager(read(toTree(input)), (output) => ({ input, output }))
     )
-  const settle = Effect.fnUntracedEager(function*(bytes: Uint8Array, output: A, replaced: Replaced<A> | undefined) {
+  const known = KnownInputs.of(schema)
+  const settle = Effect.fnUntracedEager(function*(bytes: Uint8Array, output: A, replaced?: Replaced<A>) {
     const reading = { input: yield* plain.decode(bytes), output: toTree(output) }
     if (replaced !== undefined) {
       const readBefore = () =>
@@ -54,13 +41,14 @@ export const makeStandardCodec = <In, A>(
       yield* checkUntouched(read, readBefore, reading)
     }
     const fixed = yield* fixDefaults(schema, clockChecks, read, reading.input, reading.output)
-    return fixed === reading.input ? bytes : yield* plain.encode(fixed)
+    const normal = yield* toNormalForm(check, known, fixed, output)
+    return normal === reading.input ? bytes : yield* plain.encode(normal)
   })
   return {
     decode: (bytes) => Effect.flatMapEager(plain.decode(bytes), validate),
     isSame: (a, b) => isSame(toTree(a), toTree(b)),
     toView: (value) => Effect.succeed(toTree(value)),
-    looksAt: (bytes, path) => looksAt(read, JSON.parse(new TextDecoder().decode(bytes)), path),
+    normalize: settle,
     encode: (value, replaced) =>
       Effect.flatMapEager(plain.encode(value), (bytes) => {
         const checked = Effect.mapErrorEager(
@@ -71,7 +59,9 @@ export const makeStandardCodec = <In, A>(
         return Effect.flatMapEager(
           checked,
           (output) =>
-            Exit.isExit(checked) && isSame(value, output) ? Effect.succeed(bytes) : settle(bytes, output, replaced)
+            Exit.isExit(checked) && isSame(value, output) && known.hasAll(output)
+              ? Effect.succeed(bytes)
+              : settle(bytes, output, replaced)
         )
       })
   }

@@ -79,7 +79,8 @@ export const patch = (tree: Tree, differences: ReadonlyArray<Difference>): Tree 
     const branch = readAt(root, [0, ...path].slice(0, -1))
     // An assignment to a field named __proto__ would change the prototype.
     const field = { value: toTree(to), enumerable: true, writable: true, configurable: true }
-    if (isBranch(branch)) Object.defineProperty(branch, path.at(-1) ?? 0, field)
+    if (to === undefined && isPlainObject(branch)) delete branch[path.at(-1)!]
+    else if (isBranch(branch)) Object.defineProperty(branch, path.at(-1) ?? 0, field)
   }
   return root[0]
 }

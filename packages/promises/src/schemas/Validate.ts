@@ -1,4 +1,5 @@
 /** Checks values with a Standard Schema. */
+import { copyValue } from "@distkv/core/internal/contract"
 import { Effect, Predicate } from "effect"
 import type { StandardSchema, Validation } from "../api/StandardSchema.ts"
 import { invalid, toError } from "../running/Failures.ts"
@@ -8,7 +9,7 @@ import type { Tree } from "./Trees.ts"
 export type Validate<A> = (value: unknown) => Effect.Effect<A, string>
 
 const toEffect = <A>(result: Validation<A>): Effect.Effect<A, string> => {
-  if (result.issues === undefined) return Effect.succeed(result.value)
+  if (result.issues === undefined) return Effect.succeed(copyValue(result.value))
   const reasons = Array.from(result.issues, ({ message, path = [] }) => {
     const place = Array.from(path, (step) => String(typeof step === "object" ? step.key : step)).join(".")
     return place === "" ? message : `${place}: ${message}`
@@ -16,7 +17,10 @@ const toEffect = <A>(result: Validation<A>): Effect.Effect<A, string> => {
   return Effect.fail(reasons.join("; "))
 }
 
-/** Without a schema, every value is valid. Throws if `schema` is something else. */
+/**
+ * Without a schema, every value is valid. Throws if `schema` is something else. The output is a copy, because Zod and
+ * Valibot share a default or a fallback among all their results.
+ */
 export const makeValidate = <A>(schema: StandardSchema<unknown, A> | undefined): Validate<A> => {
   if (schema === undefined) return (value) => Effect.succeed(value as A)
   // Callers without types may pass anything.

@@ -62,7 +62,7 @@ const select = ({ entries, leased }: Moment, spec: Spec, id: number, query: Quer
 }
 
 const open = ({ on, prefix, unique }: Spec) =>
-  Collection.make(prefix, Schema.Unknown, { indexes: { one: { on, unique: unique as true } } })
+  Collection.make(prefix, Schema.Unknown, { overlaps: true, indexes: { one: { on, unique: unique as true } } })
 
 export class IndexLoad {
   private readonly cluster: SimCluster

@@ -1,16 +1,11 @@
-/** Stored values as JSON trees, which keep the digits of long numbers, and the fields in them. */
+/** Stored values as JSON trees, which keep the digits of long numbers. */
 import { Result } from "effect"
 import { isPlainObject } from "../Json.ts"
 
 export type Path = ReadonlyArray<string | number>
 
-export interface Field {
-  readonly path: Path
-  readonly value: unknown
-}
-
 /** A number whose digits would change if JavaScript parsed and wrote it. */
-export class LongNumber {
+class LongNumber {
   readonly source: string
 
   constructor(source: string) {
@@ -40,6 +35,9 @@ export const parseStored = (bytes: Uint8Array): unknown => {
   return Result.getOrUndefined(Result.try(() => JSON.parse(text, longNumberInJson.test(text) ? keepDigits : undefined)))
 }
 
+/** Valid JSON with its numbers as a schema gets them. */
+export const parseRounded = (bytes: Uint8Array): unknown => JSON.parse(decoder.decode(bytes))
+
 export const readField = (tree: unknown, step: string | number): unknown =>
   typeof tree === "object" && tree !== null && Object.hasOwn(tree, step) ? Reflect.get(tree, step) : undefined
 
@@ -49,33 +47,24 @@ export const readAt = (tree: unknown, path: Path): unknown => path.reduce(readFi
 export const listSteps = (tree: unknown): Path =>
   Array.isArray(tree) ? [...tree.keys()] : isPlainObject(tree) ? Object.keys(tree) : []
 
-/** A copy of the tree with these fields, whose parents must exist. It shares the parts that do not change. */
-export const withFields = (tree: unknown, fields: ReadonlyArray<Field>, depth = 0): unknown => {
-  if (fields.length === 0) return tree
-  const own = fields.find(({ path }) => path.length === depth)
-  if (own !== undefined) return own.value
-  const copy: object = Array.isArray(tree) ? [...tree] : { ...tree as object }
-  for (const [step, below] of Map.groupBy(fields, ({ path }) => path[depth]!)) {
-    // An assignment to a field named __proto__ would change the prototype.
-    Object.defineProperty(copy, step, { value: withFields(readField(tree, step), below, depth + 1), enumerable: true })
-  }
-  return copy
+export const isSameJson = (a: unknown, b: unknown): boolean => {
+  if (a === b) return true
+  if (Array.isArray(a) ? !Array.isArray(b) : !isPlainObject(a) || !isPlainObject(b)) return false
+  const steps = listSteps(a)
+  return steps.length === listSteps(b).length &&
+    steps.every((step) => isSameJson(readField(a, step), readField(b, step)))
 }
 
 export const toBytes = (tree: unknown): Uint8Array => encoder.encode(JSON.stringify(tree))
 
 /** A text that equal trees share, whatever the order of their fields. */
-export const toCanonical = (tree: unknown, digits: "rounded" | "exact" = "rounded"): string => {
-  if (tree instanceof LongNumber) return digits === "exact" ? tree.source : String(Number(tree.source))
-  if (Array.isArray(tree)) return `[${tree.map((part) => toCanonical(part, digits)).join()}]`
+export const toCanonical = (tree: unknown): string => {
+  if (tree instanceof LongNumber) return tree.source
+  if (Array.isArray(tree)) return `[${tree.map(toCanonical).join()}]`
   if (!isPlainObject(tree)) return typeof tree === "string" ? JSON.stringify(tree) : String(tree)
-  const names = Object.keys(tree).filter((name) => tree[name] !== undefined).sort()
-  return `{${names.map((name) => `${JSON.stringify(name)}:${toCanonical(tree[name], digits)}`).join()}}`
+  const names = Object.keys(tree).sort()
+  return `{${names.map((name) => `${JSON.stringify(name)}:${toCanonical(tree[name])}`).join()}}`
 }
 
 /** A text that the same field of all elements of an array shares. */
 export const toPattern = (path: Path): string => JSON.stringify(path.map((step) => typeof step === "number" ? 0 : step))
-
-/** A text that fields share if they have the same name, and the same plain value or none. */
-export const toLabel = (name: string, value: unknown): string =>
-  `${name}:${Array.isArray(value) || isPlainObject(value) ? "" : toCanonical(value)}`

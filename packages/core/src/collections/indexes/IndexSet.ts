@@ -5,7 +5,7 @@ import { InvalidRequest, type ReadError } from "../../DistKvError.ts"
 import { capture, findUnknownName } from "../../domain/calls/Capture.ts"
 import type { Key } from "../../domain/Entry.ts"
 import { findSpecFlaw, type IndexSpec, maxIndexesPerKey } from "../../domain/indexes/Definition.ts"
-import { parseRecord, readField } from "../../domain/indexes/IndexKeys.ts"
+import { isIndexValue, isTooDeep, maxDepth, parseRecord, readField } from "../../domain/indexes/IndexKeys.ts"
 import { toCopyKey } from "../../domain/indexes/Layout.ts"
 import { now } from "../../recipes/Store.ts"
 import { type Checked, checkTimeout, invalid, isObject } from "../../requests/Checks.ts"
@@ -33,14 +33,14 @@ export class IndexSet {
   readonly byName: ReadonlyMap<string, Declaration>
   private readonly all: ReadonlyArray<Declaration>
   private readonly unique: ReadonlyArray<Declaration>
-  private readonly uniquePaths: ReadonlyArray<ReadonlyArray<string>>
+  private readonly paths: ReadonlyArray<ReadonlyArray<string>>
 
   private constructor(kv: Store, specs: ReadonlyMap<string, IndexSpec>) {
     this.kv = kv
     this.byName = new Map(Array.from(specs, ([name, spec]) => [name, Declaration.of(kv, spec)]))
     this.all = [...this.byName.values()]
     this.unique = this.all.filter(({ spec }) => spec.unique)
-    this.uniquePaths = this.unique.flatMap(({ spec }) => spec.on.map((path) => path.split(".")))
+    this.paths = Array.from(new Set(this.all.flatMap(({ spec }) => spec.on)), (path) => path.split("."))
   }
 
   /** Null if there are no definitions. */
@@ -67,21 +67,26 @@ export class IndexSet {
       : Effect.forEach(this.all, (one) => one.declareInBackground(this.kv), { discard: true })
   )
 
-  /** Fails if a unique field of these bytes reads back as another string. Returns an `Exit` if the codec does. */
-  checkNormalized<A>(codec: Pick<Codec<A>, "decode" | "toView">, bytes: Uint8Array): Effect.Effect<Uint8Array, string> {
+  /** Fails if the indexes would not find this record by what it reads as. Returns an `Exit` if the codec does. */
+  checkRecord<A>(codec: Pick<Codec<A>, "decode" | "toView">, bytes: Uint8Array): Effect.Effect<Uint8Array, string> {
+    if (isTooDeep(bytes)) {
+      return Exit.fail(
+        `an index cannot hold a record that nests more than ${maxDepth} deep; store that part as a string`
+      )
+    }
     const { toView } = codec
-    if (toView === undefined || this.uniquePaths.length === 0) return Effect.succeed(bytes)
+    if (toView === undefined) return Exit.succeed(bytes)
     const stored = parseRecord(bytes)
-    const paths = this.uniquePaths.filter((path) => typeof readField(stored, path) === "string")
-    if (paths.length === 0) return Effect.succeed(bytes)
     return Effect.flatMapEager(Effect.flatMapEager(runCodec(codec.decode, bytes), toView), (view) => {
-      const path = paths.find((one) => {
+      const path = this.paths.find((one) => {
         const read = readField(view, one)
-        return typeof read === "string" && read !== readField(stored, one)
+        return isIndexValue(read) && read !== readField(stored, one)
       })
       return path === undefined ? Exit.succeed(bytes) : Exit.fail(
-        `the schema reads the unique field "${path.join(".")}" as another string than is stored, and the index ` +
-          "compares what is stored. Normalize it first, for example with toLowerCase()"
+        `the indexed field "${
+          path.join(".")
+        }" cannot be stored as it reads, and an index has what is stored. Convert ` +
+          "the field before the write or after the read, instead of in the schema"
       )
     })
   }

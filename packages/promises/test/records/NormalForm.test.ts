@@ -1,0 +1,106 @@
+/** I234: a write stores a record as it reads. */
+import { type } from "arktype"
+import * as v from "valibot"
+import { assert, it } from "vitest"
+import { z } from "zod"
+import type { StandardSchema } from "../../src/index.ts"
+import { openForTest } from "../Stores.ts"
+
+class Wrapper {
+  readonly #content: unknown
+
+  constructor(content: unknown) {
+    this.#content = content
+  }
+
+  read(): unknown {
+    return this.#content
+  }
+}
+
+class User {
+  readonly name: string
+
+  constructor({ name }: { readonly name: string }) {
+    this.name = name
+  }
+}
+
+const name = z.object({ name: z.string().trim() })
+const toMs = z.number().transform((seconds) => seconds * 1000)
+const decrypt = <A extends { secret: string }>(one: A) => ({ ...one, plain: atob(one.secret) })
+const lowerKeys = (given: object) =>
+  Object.fromEntries(Object.entries(given).map(([key, part]) => [key.toLowerCase(), part]))
+const junk = Object.fromEntries(Array.from({ length: 3000 }, (_, i) => [`junk${i}`, "A"]))
+
+// What is given, and what must be stored if that differs.
+it.each<[string, StandardSchema, unknown, unknown?]>([
+  ["a removed and a trimmed field", name, { name: " A ", role: "admin" }, { name: "A" }],
+  ["a loose object", name.loose(), { name: " A ", role: "admin" }, { name: "A", role: "admin" }],
+  ["a field that would be converted twice", name.extend({ s: toMs }), { name: " A", s: 5, x: 1 }, { name: "A", s: 5 }],
+  ["a time with a zone", z.coerce.date().array(), ["2030-01-07T10:00+02:00"], ["2030-01-07T08:00:00.000Z"]],
+  ["a number that reads as a Date", z.union([z.number().transform((ms) => new Date(ms)), z.string()]).array(), [0]],
+  ["a renamed field among many", z.object({ a: z.string().optional() }).transform(({ a }) => ({ b: a })), {
+    ...junk,
+    a: "A"
+  }, { a: "A" }],
+  [
+    "a renamed object",
+    z.object({ home: name, token: z.string().optional() }).transform(({ home }) => ({ address: home })),
+    { home: { name: "A", x: 1 }, token: "t" },
+    { home: { name: "A" } }
+  ],
+  ["names that are converted first", z.preprocess(lowerKeys, z.object({ a: name })), { A: { name: "A", x: 1 }, B: 1 }, {
+    a: { name: "A" }
+  }],
+  [
+    "a field without which the value is invalid",
+    name.extend({ again: z.string() }).transform(({ name }) => ({ name })),
+    { name: "A", again: "A" }
+  ],
+  ["a filtered array", name.array().transform((all) => all.filter((one) => one.name !== "")), [{ name: "" }, {
+    name: "A",
+    x: 1
+  }], [{ name: "A" }]],
+  ["an instance with fields", name.transform((one) => new User(one)), { name: " A", role: "admin" }, { name: "A" }],
+  ["an instance that hides a field", z.object({ a: z.int().optional() }).transform((one) => new Wrapper(one)), {
+    a: 1
+  }],
+  ["an instance that hides its input", z.unknown().transform((one) => new Wrapper(one)), { a: { b: 1 } }],
+  ["a function that hides a field", z.object({ a: z.int().optional() }).transform(({ a }) => ({ get: () => a })), {
+    a: 1
+  }],
+  ["a schema that clones its input", z.preprocess((given) => structuredClone(given), name), { name: "A", x: 1 }, {
+    name: "A"
+  }]
+])("a write with %s", async (...[_, schema, given, stored = given]) => {
+  const kv = await openForTest()
+  for (const key of ["first", "second"]) {
+    await kv.collection("", schema).set(key, given)
+    assert.deepStrictEqual((await kv.get(key))?.json(), stored)
+  }
+})
+
+it.each<[string, StandardSchema]>([
+  ["Zod", z.object({ secret: z.string() }).transform(decrypt)],
+  ["Valibot", v.pipe(v.object({ secret: v.string() }), v.transform(decrypt))],
+  ["ArkType", type({ "+": "delete", secret: "string" }).pipe(decrypt)]
+])("a derived field that is handed back is not stored, with %s", async (_, schema) => {
+  const kv = await openForTest()
+  const secrets = kv.collection("", schema)
+  await secrets.set("a", { secret: "YQ==" })
+  await secrets.set("b", await secrets.get("a"))
+  await secrets.update("a", (same) => same)
+  for (const key of ["a", "b"]) assert.strictEqual((await kv.get(key))?.text(), '{"secret":"YQ=="}')
+})
+
+it("the payload of a job lacks what its schema removes, and live values share no default", async () => {
+  const kv = await openForTest()
+  await kv.queue("mails", name).add({ name: "A", password: "hunter2" } as never)
+  assert.notInclude((await kv.list({ prefix: "queue/" })).entries.map((entry) => entry.text()).join(), "hunter2")
+  const Config = z.object({ access: z.object({ roles: z.array(z.string()) }).default({ roles: [] }) })
+  await kv.set("config", "{}")
+  await using live = await kv.live("config", Config)
+  live.state().value!.access.roles.push("admin")
+  assert.isEmpty(Config.parse({}).access.roles)
+})

@@ -17,7 +17,7 @@ export type {
   UpdateOptions,
   UpdateResult
 } from "./collections/CollectionCalls.ts"
-export { copyValue } from "./collections/Copy.ts"
+export { Copier } from "./collections/Copy.ts"
 export { DecodeFailed } from "./collections/DecodeFailed.ts"
 export type {
   CollectionIndex,

@@ -36,7 +36,7 @@ export {
 } from "./domain/HostPort.ts"
 export { refusalText } from "./domain/Identity.ts"
 export { describeIndex } from "./domain/indexes/Definition.ts"
-export { findIndexed, indexRoot, toEntryBase } from "./domain/indexes/Layout.ts"
+export { indexRoot, toEntryBase } from "./domain/indexes/Layout.ts"
 export { intersect, isWithin, type KeyInterval } from "./domain/KeyInterval.ts"
 export { maxLeasesAtOnce } from "./domain/Lease.ts"
 export { keepsPast } from "./domain/LogRules.ts"

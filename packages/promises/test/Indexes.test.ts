@@ -53,6 +53,18 @@ it("a unique field counts as the schema reads it, also for update, op.set and a 
   assert.strictEqual((await users.index.byEmail.get(["ann@example.com"]))?.key, "a")
 })
 
+it("an update brings an old spelling of an indexed field into the index, and a plain date may read as a Date", async () => {
+  const kv = await openForTest()
+  await kv.set("users/a", JSON.stringify(user("ANN")))
+  const users = openUsers(kv)
+  await users.update("a", (same) => same)
+  assert.strictEqual((await users.index.byEmail.get(["ann@example.com"]))?.key, "a")
+  const Day = z.object({ day: z.iso.date().transform((day) => new Date(day)) })
+  const days = kv.collection("days/", Day, { indexes: { byDay: { on: ["day"], unique: true } } })
+  await days.set("a", { day: "2030-01-07" })
+  assert.strictEqual((await days.index.byDay.get(["2030-01-07"]))?.key, "a")
+})
+
 it("times of any form are in the order in which they read", async () => {
   const users = openUsers(await openForTest())
   const given = { a: "2030-01-07T10:00:00+02:00", b: new Date("2030-01-07T08:15Z"), c: "2030-01-07T07:30:00-01:00" }

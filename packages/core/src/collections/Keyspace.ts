@@ -66,7 +66,10 @@ export class Keyspace<A, In> {
       Effect.flatMapEager(encode(own), (next) =>
         Effect.flatMapEager(
           this.findBaseline(replaced),
-          (baseline) => baseline === null ? Effect.succeed(next) : keepUntouched(codec, baseline, own, next)
+          (baseline) =>
+            baseline === null
+              ? Effect.succeed(next)
+              : keepUntouched(codec, baseline, own, next, this.indexes?.paths ?? [])
         ))
     return this.nameKey(key, runCodec((given: In) => merge(copyValue(given)), value))
   }

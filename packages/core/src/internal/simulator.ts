@@ -8,6 +8,7 @@ export { Command, commandKind, type CommandOf, entryIn, type KeyRange, numberIn 
 export { feature, floorLevel, ownLevel } from "../domain/Features.ts"
 export { linkReach } from "../domain/HistoryEvent.ts"
 export { findIndexStatuses, type IndexRequest } from "../domain/indexes/IndexRequest.ts"
+export { findIndexed } from "../domain/indexes/Layout.ts"
 export { isWithin } from "../domain/KeyInterval.ts"
 export { answersFromPast, keepsPast } from "../domain/LogRules.ts"
 export { findMember, foundedClusterId, levelOf, needsLink, voterIds } from "../domain/Membership.ts"

@@ -40,7 +40,10 @@ export const awaitAppliedFloor = (node: RaftNode, timeout: number): Effect.Effec
     const deadline = clock() + left
     return Effect.raceFirst(
       Effect.map(conditions.until(() => floor.isApplied), () => Math.max(1, deadline - clock())),
-      Effect.flatMap(node.clock.sleep(Duration.millis(left)), () => node.refusal() ?? explainFloorWait(node.state))
+      Effect.flatMap(
+        node.clock.sleep(Duration.millis(left)),
+        () => Effect.fail(node.refusal() ?? explainFloorWait(node.state))
+      )
     )
   })
 

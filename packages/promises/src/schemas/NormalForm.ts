@@ -1,6 +1,7 @@
 /**
- * Brings an input into the form in which it reads: without the fields that the schema removes or derives, and with the
- * others as the schema gives them.
+ * Brings an input into the form in which it reads: without the fields that the schema lacks or derives, and with the
+ * others as the schema gives them. A field that it declares stays even if the output lacks it, because it may matter
+ * once another field has changed.
  *
  * Invariant (I234): the normal form reads exactly as the input does. Each change is tried before it is made.
  */
@@ -15,8 +16,17 @@ import type { Validate } from "./Validate.ts"
 /** Reads with a schema, and leaves its output as it is. */
 type Check = Validate<unknown>
 
+/** A form that an update compares with also lacks the declared fields that its function cannot see, so they are kept. */
+export type Purpose = "store" | "compare"
+
+type Groups = ReadonlyArray<ReadonlyArray<Difference>>
+
 /** A record may have thousands of names that the schema converts. What is not tried by then stays as it was given. */
 const maxTrials = 128
+/** The trials of converted fields read about this many characters. */
+const maxTrialLength = 500_000
+/** No field that a schema declares is likely to accept it. */
+const oddValue = [[{ "": null }]]
 
 const readOwn = (value: unknown, path: Path): unknown =>
   path.reduce<unknown>(
@@ -25,14 +35,23 @@ const readOwn = (value: unknown, path: Path): unknown =>
     value
   )
 
-/** True if a function or an instance may hold data that no comparison sees. */
-const isOpaque = (value: unknown, seen: Set<unknown> = new Set()): boolean => {
-  if (typeof value !== "object" || value === null) return typeof value === "function"
-  if (types.isDate(value) || types.isUint8Array(value) || seen.has(value)) return false
+const isList = (value: object): value is Iterable<unknown> =>
+  Array.isArray(value) || types.isSet(value) || types.isMap(value)
+
+const isInstance = (value: unknown): value is object =>
+  typeof value === "function" ||
+  (typeof value === "object" && value !== null && !isPlainObject(value) && !isList(value) && !types.isDate(value))
+
+/** An instance may hold data that no comparison sees. */
+const hasInstance = (
+  value: unknown,
+  counts: (instance: object) => boolean = () => true,
+  seen = new Set<unknown>()
+): boolean => {
+  if (isInstance(value)) return counts(value)
+  if (typeof value !== "object" || value === null || seen.has(value)) return false
   seen.add(value)
-  const isList = Array.isArray(value) || types.isSet(value) || types.isMap(value)
-  return (!isList && !isPlainObject(value)) ||
-    (isList ? [...value as Iterable<unknown>] : Object.values(value)).some((part) => isOpaque(part, seen))
+  return (isList(value) ? [...value] : Object.values(value)).some((part) => hasInstance(part, counts, seen))
 }
 
 /** The removal of each field within a tree. It looks within those for which `isWanted` is false. */
@@ -55,7 +74,7 @@ const addsNames = (from: Tree, to: Tree): boolean => {
 }
 
 /** The same field of all elements of an array is tried at once. */
-const groupFields = (differences: ReadonlyArray<Difference>): ReadonlyArray<ReadonlyArray<Difference>> => [
+const groupFields = (differences: ReadonlyArray<Difference>): Groups => [
   ...Map.groupBy(differences, ({ path }) => JSON.stringify(path.filter((step) => typeof step === "string"))).values()
 ]
 
@@ -64,7 +83,7 @@ class NormalForm {
   private readonly check: Check
   private readonly output: unknown
   private readonly outputTree: Tree
-  private trialsLeft = maxTrials
+  trialsLeft = maxTrials
 
   constructor(check: Check, input: Tree, output: unknown) {
     this.tree = input
@@ -77,14 +96,14 @@ class NormalForm {
   listConverted(): ReadonlyArray<Difference> {
     return compare(this.tree, this.outputTree).filter(({ from, path, to }) =>
       from !== undefined && to !== undefined && (path.length > 0 || typeof from === typeof to) &&
-      describeJsonLoss(to) === undefined && !isOpaque(readOwn(this.output, path)) &&
+      describeJsonLoss(to) === undefined && !hasInstance(readOwn(this.output, path)) &&
       isSame(toTree(readOwn(this.output, path)), to) && !addsNames(from, to)
     )
   }
 
-  /** The given fields that the output lacks. No trial can tell whether an opaque output needs them. */
+  /** The given fields that the output lacks. */
   listRemoved(): ReadonlyArray<Difference> {
-    return isOpaque(this.output) ? [] : compare(this.tree, this.outputTree).filter(({ to }) => to === undefined)
+    return compare(this.tree, this.outputTree).filter(({ to }) => to === undefined)
   }
 
   /** The given fields that the schema never reads. An instance without fields may read them later. */
@@ -92,47 +111,58 @@ class NormalForm {
     const hidesInput = (path: Path): boolean =>
       path.some((_, length) => {
         const part = readOwn(this.output, path.slice(0, length))
-        return isOpaque(part) && Object.keys(part as object).length === 0
+        return isInstance(part) && Object.keys(part).length === 0
       })
-    const unread = isComplete ? listFields(this.tree, (path) => !seeks(path)) : []
-    return isOpaque(this.output) ? unread.filter(({ path }) => !hidesInput(path)) : unread
+    return isComplete ? listFields(this.tree, (path) => !seeks(path)).filter(({ path }) => !hidesInput(path)) : []
   }
 
-  /** The removed fields, except those that the schema has asked for by name, and shows under another one. */
-  listUnused({ copies }: Observation): ReadonlyArray<Difference> {
+  /** The removed fields of which only a trial can tell whether they matter. It cannot for an instance without JSON. */
+  listDoubtful({ copies, isComplete }: Observation, purpose: Purpose): ReadonlyArray<Difference> {
+    if (hasInstance(this.output, (instance) => !("toJSON" in instance))) return []
     const added = compare(this.tree, this.outputTree).filter(({ from }) => from === undefined)
-    const shown = new Set(added.map(({ to }) => to))
-    return this.listRemoved().filter(({ from, path }) => copies(path) || !shown.has(from))
+    const renamed = new Set(added.map(({ to }) => to))
+    return this.listRemoved().filter(({ from, path }) =>
+      !isComplete || copies(path) || (purpose === "compare" && !renamed.has(from))
+    )
   }
 
-  /** Makes these changes if the result reads the same. */
-  apply(differences: ReadonlyArray<Difference>): Effect.Effect<boolean> {
-    if (differences.length === 0) return Effect.succeed(true)
-    const tree = patch(this.tree, differences)
-    return Effect.matchEager(this.check(toTree(tree)), {
+  private readsTheSame(differences: ReadonlyArray<Difference>): Effect.Effect<boolean> {
+    return Effect.matchEager(this.check(patch(this.tree, differences)), {
       onFailure: () => false,
-      onSuccess: (output) => {
-        // A tree does not tell a Date from its string.
-        const isRight = isSame(toTree(output), this.outputTree) &&
-          differences.every(({ path }) => isDeepStrictEqual(readOwn(output, path), readOwn(this.output, path)))
-        if (isRight) this.tree = tree
-        return isRight
-      }
+      // A tree does not tell a Date from its string.
+      onSuccess: (output) =>
+        isSame(toTree(output), this.outputTree) &&
+        differences.every(({ path }) => isDeepStrictEqual(readOwn(output, path), readOwn(this.output, path)))
+    })
+  }
+
+  /** Makes these changes if the result reads the same. With `ifUndeclared`, it must do so with an odd value too. */
+  apply(differences: ReadonlyArray<Difference>, ifUndeclared = false): Effect.Effect<boolean> {
+    if (differences.length === 0) return Effect.succeed(true)
+    const isRight = Effect.flatMapEager(
+      this.readsTheSame(differences),
+      (same) =>
+        same && ifUndeclared
+          ? this.readsTheSame(differences.map((one) => ({ ...one, to: oddValue })))
+          : Effect.succeed(same)
+    )
+    return Effect.mapEager(isRight, (right) => {
+      if (right) this.tree = patch(this.tree, differences)
+      return right
     })
   }
 
   /** Makes those of these changes that it can, which it finds by halving. */
-  applySome(groups: ReadonlyArray<ReadonlyArray<Difference>>): Effect.Effect<void> {
+  applySome(groups: Groups, ifUndeclared = false): Effect.Effect<void> {
     if (groups.length === 0 || this.trialsLeft-- <= 0) return Effect.void
-    return Effect.flatMapEager(this.apply(groups.flat()), (isDone) => {
+    const applyPart = (part: Groups): Effect.Effect<void> => this.applySome(part, ifUndeclared)
+    return Effect.flatMapEager(this.apply(groups.flat(), ifUndeclared), (isDone) => {
       if (isDone) return Effect.void
       const half = groups.length >> 1
-      if (half > 0) {
-        return Effect.flatMapEager(this.applySome(groups.slice(0, half)), () => this.applySome(groups.slice(half)))
-      }
+      if (half > 0) return Effect.flatMapEager(applyPart(groups.slice(0, half)), () => applyPart(groups.slice(half)))
       // An object that the schema renames may have fields that it removes.
       const removed = groups[0]!.filter(({ to }) => to === undefined)
-      return this.applySome(groupFields(removed.flatMap(({ from, path }) => listFields(from, () => true, path))))
+      return applyPart(groupFields(removed.flatMap(({ from, path }) => listFields(from, () => true, path))))
     })
   }
 }
@@ -141,19 +171,17 @@ class NormalForm {
 export const toNormalForm = Effect.fnUntracedEager(function*(
   check: Check,
   known: KnownInputs,
-  input: Tree,
-  output: unknown
+  { input, output }: { readonly input: Tree; readonly output: unknown },
+  purpose: Purpose
 ): Effect.fn.Return<Tree> {
   const form = new NormalForm(check, input, output)
-  const isDone = yield* form.apply([...form.listRemoved(), ...form.listConverted()])
-  if (!known.hasAll(form.tree) || (!isDone && form.listRemoved().length > 0)) {
-    const observation = yield* observe(
-      (observed) => Effect.mapEager(check(observed), (read) => toTree(read)),
-      form.tree
-    )
+  if (!known.hasAll(input) || form.listRemoved().length > 0) {
+    const observation = yield* observe((observed) => Effect.mapEager(check(observed), (read) => toTree(read)), input)
     if (yield* form.apply(form.listUnread(observation))) known.add(form.tree)
-    yield* form.applySome(groupFields(form.listUnused(observation)))
+    yield* form.applySome(groupFields(form.listDoubtful(observation, purpose)), purpose === "store")
   }
-  if (!isDone) yield* form.applySome(groupFields(form.listConverted()))
+  const converted = groupFields(form.listConverted())
+  if (converted.length > 1) form.trialsLeft = Math.min(maxTrials, 3 + maxTrialLength / JSON.stringify(form.tree).length)
+  yield* form.applySome(converted)
   return form.tree
 })

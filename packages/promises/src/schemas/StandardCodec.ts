@@ -6,7 +6,7 @@ import type { StandardSchema } from "../api/StandardSchema.ts"
 import type { ClockChecks } from "./ClockChecks.ts"
 import { fixDefaults } from "./Defaults.ts"
 import { KnownInputs } from "./KnownInputs.ts"
-import { toNormalForm } from "./NormalForm.ts"
+import { type Purpose, toNormalForm } from "./NormalForm.ts"
 import { isSame, toTree } from "./Trees.ts"
 import { checkUntouched, type Reading, readInitial } from "./Untouched.ts"
 import { makeValidate, type Read } from "./Validate.ts"
@@ -33,22 +33,24 @@ export const makeStandardCodec = <In, A>(
       (input) => Effect.mapEager(read(toTree(input)), (output) => ({ input, output }))
     )
   const known = KnownInputs.of(schema)
-  const settle = Effect.fnUntracedEager(function*(bytes: Uint8Array, output: A, replaced?: Replaced<A>) {
-    const reading = { input: yield* plain.decode(bytes), output: toTree(output) }
-    if (replaced !== undefined) {
-      const readBefore = () =>
-        "bytes" in replaced ? readBytes(replaced.bytes) : readInitial(read, toTree(replaced.initial), reading)
-      yield* checkUntouched(read, readBefore, reading)
+  const settle = Effect.fnUntracedEager(
+    function*(bytes: Uint8Array, output: A, purpose: Purpose, replaced?: Replaced<A>) {
+      const reading = { input: yield* plain.decode(bytes), output: toTree(output) }
+      if (replaced !== undefined) {
+        const readBefore = () =>
+          "bytes" in replaced ? readBytes(replaced.bytes) : readInitial(read, toTree(replaced.initial), reading)
+        yield* checkUntouched(read, readBefore, reading)
+      }
+      const fixed = yield* fixDefaults(schema, clockChecks, read, reading.input, reading.output)
+      const normal = yield* toNormalForm(check, known, { input: fixed, output }, purpose)
+      return normal === reading.input ? bytes : yield* plain.encode(normal)
     }
-    const fixed = yield* fixDefaults(schema, clockChecks, read, reading.input, reading.output)
-    const normal = yield* toNormalForm(check, known, fixed, output)
-    return normal === reading.input ? bytes : yield* plain.encode(normal)
-  })
+  )
   return {
     decode: (bytes) => Effect.flatMapEager(plain.decode(bytes), validate),
     isSame: (a, b) => isSame(toTree(a), toTree(b)),
     toView: (value) => Effect.succeed(toTree(value)),
-    normalize: settle,
+    normalize: (bytes, value) => settle(bytes, value, "compare"),
     encode: (value, replaced) =>
       Effect.flatMapEager(plain.encode(value), (bytes) => {
         const checked = Effect.mapErrorEager(
@@ -61,7 +63,7 @@ export const makeStandardCodec = <In, A>(
           (output) =>
             Exit.isExit(checked) && isSame(value, output) && known.hasAll(output)
               ? Effect.succeed(bytes)
-              : settle(bytes, output, replaced)
+              : settle(bytes, output, "store", replaced)
         )
       })
   }

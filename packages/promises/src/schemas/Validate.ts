@@ -1,5 +1,5 @@
 /** Checks values with a Standard Schema. */
-import { copyValue } from "@distkv/core/internal/contract"
+import { Copier } from "@distkv/core/internal/contract"
 import { Effect, Predicate } from "effect"
 import type { StandardSchema, Validation } from "../api/StandardSchema.ts"
 import { invalid, toError } from "../running/Failures.ts"
@@ -9,7 +9,7 @@ import type { Tree } from "./Trees.ts"
 export type Validate<A> = (value: unknown) => Effect.Effect<A, string>
 
 const toEffect = <A>(result: Validation<A>): Effect.Effect<A, string> => {
-  if (result.issues === undefined) return Effect.succeed(copyValue(result.value))
+  if (result.issues === undefined) return Effect.succeed(result.value)
   const reasons = Array.from(result.issues, ({ message, path = [] }) => {
     const place = Array.from(path, (step) => String(typeof step === "object" ? step.key : step)).join(".")
     return place === "" ? message : `${place}: ${message}`
@@ -18,9 +18,21 @@ const toEffect = <A>(result: Validation<A>): Effect.Effect<A, string> => {
 }
 
 /**
- * Without a schema, every value is valid. Throws if `schema` is something else. The output is a copy, because Zod and
- * Valibot share a default or a fallback among all their results.
+ * Copies each output, because Zod and Valibot share a default or a fallback among all their results. A part that one
+ * output has twice may be such a default, and then a second output has it too. Otherwise a transformation has meant it.
  */
+const copying = <A>(validate: Validate<A>): Validate<A> => (input) =>
+  Effect.flatMapEager(validate(input), (output) => {
+    const first = new Copier()
+    const copy = first.copy(output)
+    return !first.hasRepeats ? Effect.succeed(copy) : Effect.mapEager(validate(input), (again) => {
+      const second = new Copier()
+      second.copy(again)
+      return new Copier((part) => !second.hasMet(part)).copy(output)
+    })
+  })
+
+/** Without a schema, every value is valid. Throws if `schema` is something else. */
 export const makeValidate = <A>(schema: StandardSchema<unknown, A> | undefined): Validate<A> => {
   if (schema === undefined) return (value) => Effect.succeed(value as A)
   // Callers without types may pass anything.
@@ -31,7 +43,7 @@ export const makeValidate = <A>(schema: StandardSchema<unknown, A> | undefined):
         "convert one of Effect with Schema.toStandardSchemaV1"
     ))
   }
-  return (value) => {
+  return copying((value) => {
     try {
       const result = standard.validate(value)
       if (!Predicate.isPromise(result)) return toEffect(result)
@@ -40,7 +52,7 @@ export const makeValidate = <A>(schema: StandardSchema<unknown, A> | undefined):
     } catch (error) {
       return Effect.fail(String(error))
     }
-  }
+  })
 }
 
 /** Gives the schema's output as a tree. */

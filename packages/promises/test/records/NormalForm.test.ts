@@ -48,7 +48,7 @@ it.each<[string, StandardSchema, unknown, unknown?]>([
     "a renamed object",
     z.object({ home: name, token: z.string().optional() }).transform(({ home }) => ({ address: home })),
     { home: { name: "A", x: 1 }, token: "t" },
-    { home: { name: "A" } }
+    { home: { name: "A" }, token: "t" }
   ],
   ["names that are converted first", z.preprocess(lowerKeys, z.object({ a: name })), { A: { name: "A", x: 1 }, B: 1 }, {
     a: { name: "A" }
@@ -62,6 +62,23 @@ it.each<[string, StandardSchema, unknown, unknown?]>([
     name: "A",
     x: 1
   }], [{ name: "A" }]],
+  [
+    "a declared field that does not show yet",
+    name.extend({ nick: z.string().optional() }).partial().transform((one) => ({ label: one.nick ?? one.name })),
+    { name: "A", nick: "B" }
+  ],
+  ["a renamed field that equals its default", z.object({ a: z.int().default(1) }).transform(({ a }) => ({ b: a })), {
+    a: 1
+  }],
+  [
+    "a declared field of a copied input",
+    z.preprocess(
+      (given: object) => ({ ...given }),
+      z.object({ a: z.int().optional(), url: z.url() }).transform(({ url }) => ({ url: new URL(url) }))
+    ),
+    { a: 1, url: "a:b", password: "secret" },
+    { a: 1, url: "a:b" }
+  ],
   ["an instance with fields", name.transform((one) => new User(one)), { name: " A", role: "admin" }, { name: "A" }],
   ["an instance that hides a field", z.object({ a: z.int().optional() }).transform((one) => new Wrapper(one)), {
     a: 1
@@ -103,4 +120,26 @@ it("the payload of a job lacks what its schema removes, and live values share no
   await using live = await kv.live("config", Config)
   live.state().value!.access.roles.push("admin")
   assert.isEmpty(Config.parse({}).access.roles)
+})
+
+it("a part that the output has twice is one object, and an update keeps a declared field that it cannot see", async () => {
+  const kv = await openForTest()
+  const List = z.object({ items: z.object({ done: z.boolean() }).array(), note: z.string().optional() })
+  const lists = kv.collection("", List.transform(({ items }) => ({ items, first: items[0]! })))
+  await lists.set("a", { items: [{ done: false }], note: "n" })
+  await lists.update("a", (list) => {
+    list.first.done = true
+    return list
+  })
+  assert.deepStrictEqual((await kv.get("a"))?.json(), { items: [{ done: true }], note: "n" })
+})
+
+it("the schema runs a few times for a record with 10,000 names that it converts", async () => {
+  let runs = 0
+  const schema = z.record(z.string(), toMs).refine(() => ++runs > 0)
+  await (await openForTest()).collection("", schema).set(
+    "a",
+    Object.fromEntries(Array.from({ length: 10_000 }, (_, i) => [`name${i}`, 1]))
+  )
+  assert.isAtMost(runs, 12)
 })

@@ -57,15 +57,15 @@ const play = async ({ encodes, getText, open, setText }: Store, seed: number): P
   return refusal !== null
 }
 
-const playAll = async (store: Store): Promise<void> => {
+const countRefusals = async (store: Store): Promise<number> => {
   let refusals = 0
   for (let seed = 0; seed < seeds; seed++) if (await play(store, seed)) refusals++
-  assert.isAbove(refusals, 0)
+  return refusals
 }
 
 it.each(Object.entries(standardSchemas))("records of %s read as they were written and changed", async (_, build) => {
   const kv = await openForTest()
-  await playAll({
+  const refusals = await countRefusals({
     encodes: false,
     getText: async (key) => (await kv.get(key))!.text(),
     setText: (key, text) => kv.set(key, text),
@@ -76,6 +76,7 @@ it.each(Object.entries(standardSchemas))("records of %s read as they were writte
       return { ...records, update: (key, f, isWithin) => isWithin ? changeWithin(key, f) : records.update(key, f) }
     }
   })
+  assert.isAbove(refusals, 0)
 })
 
 it("records of an Effect Schema read as they were written and changed", async () => {
@@ -83,7 +84,7 @@ it("records of an Effect Schema read as they were written and changed", async ()
   onTestFinished(() => runtime.dispose())
   const { runPromise } = runtime
   const kv = await runPromise(DistKv.use(Effect.succeed))
-  await playAll({
+  const refusals = await countRefusals({
     encodes: true,
     getText: async (key) => new TextDecoder().decode((await runPromise(kv.get(key))).value),
     setText: (key, text) => runPromise(kv.set(key, text)),
@@ -105,4 +106,5 @@ it("records of an Effect Schema read as they were written and changed", async ()
       }
     }
   })
+  assert.isAbove(refusals, 0)
 })

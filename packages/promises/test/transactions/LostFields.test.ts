@@ -46,6 +46,14 @@ it.each<[string, unknown, string, string, (string | RegExp)?]>([
   ["a removal beside an element without hidden fields", items, "[{a:1,x:1},{a:2}]", "[#1]", "[{a:2}]"],
   ["an element with other fields", z.array(item.partial()), "[{x:1},{}]", "[#1,{a:1}]", /"0\.x"/],
   ["a long number that moves", z.array(z.number()), `[1,${long}]`, `[${long}]`],
+  ["the removal of one of two that read alike", undefined, `[${long},1234567890123456788]`, `[${long}]`, /"1"/],
+  ["a rebuilt element in an old spelling", z.object({ a: z.coerce.number() }).array(), '[{a:"1"}]', "[{a:2}]"],
+  [
+    "old spellings that the schema filters",
+    z.string().toLowerCase().array().transform((all) => [...new Set(all)]),
+    "[A,a]",
+    "[a,b]"
+  ],
   ["a long number without a schema", undefined, `{a:1,x:${long}}`, `{a:2,x:${long}}`],
   ["nested arrays", z.array(items), `[${two},[]]`, "[#1,#0]", `[[],${two}]`],
   ["a copy of a whole nested array", z.array(items), `[${two},[]]`, "[[],[{a:1},{a:2}]]", `[[],${two}]`],
@@ -160,4 +168,19 @@ it("elements that get a random default keep their fields, and the result has no 
   const { value } = await kv.collection("v/", schema).update("k", (all) => all)
   assert.deepStrictEqual((await kv.get("v/k"))?.json(), [{ plan: "team", id: value[0]!.id, x: 1 }])
   assert.deepStrictEqual(Reflect.ownKeys(value[0]!), ["plan", "id"])
+})
+
+it("an object into which two were spread has the hidden fields of both", async () => {
+  const kv = await openForTest()
+  await kv.set("v/k", toJson("{p:{a:1,x:1,y:1},q:{a:2,y:2}}"))
+  await kv.collection("v/", z.record(z.string(), item)).update("k", ({ p, q }) => ({ p: { ...p, ...q! } }))
+  assert.strictEqual((await kv.get("v/k"))?.text(), toJson("{p:{a:2,x:1,y:2}}"))
+})
+
+it("a schema that sorts by a converted field moves no hidden one", async () => {
+  const kv = await openForTest()
+  const byTime = z.object({ at: z.coerce.date() }).array().transform((all) => all.toSorted((p, q) => +p.at - +q.at))
+  await kv.set("v/k", '[{"at":"2031-01-01","x":1},{"at":"2030-01-01","x":2}]')
+  const update = kv.collection("v/", byTime).update("k", (all) => all.map((one, i) => ({ ...one, at: new Date(i) })))
+  assert.match((await rejection("InvalidRequest", update)).message, /would lose/)
 })

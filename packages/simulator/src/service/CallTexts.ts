@@ -1,6 +1,6 @@
 /** The store calls of a service, in the words of a story. */
 import type { DistKv, Entry, ListResult, Op, Txn, WatchEvent } from "@distkv/core"
-import { findIndexed } from "@distkv/core/internal"
+import { findIndexed } from "@distkv/core/internal/simulator"
 import { type Effect, Option } from "effect"
 import type { Activity } from "../explore/Contract.ts"
 import { type ShowStored, showValue } from "./Texts.ts"

@@ -74,7 +74,8 @@ export const keepUntouched = Effect.fnUntracedEager(function*<A, In>(
   codec: Codec<A, In>,
   { bytes, objects, root }: Baseline,
   value: In,
-  next: Uint8Array
+  next: Uint8Array,
+  indexed: ReadonlyArray<Path>
 ): Effect.fn.Return<Uint8Array, string> {
   if (Result.isFailure(root)) {
     return yield* Effect.fail(
@@ -85,11 +86,11 @@ export const keepUntouched = Effect.fnUntracedEager(function*<A, In>(
   const written = parseStored(next)
   const origins = findOrigins(value, written, bytes, objects)
   for (const fillsAll of [false, true]) {
-    const { lost, result } = new Merge(root.success, objects.values(), written, origins, fillsAll)
+    const { lost, result } = new Merge(root.success, objects.values(), written, { origins, indexed, fillsAll })
     if (lost !== undefined) {
       return yield* Effect.fail(
         `it would lose ${describe(lost)}, which the schema does not read as it is stored. ` +
-          `Change or spread the object that was read, since a literal or a constructor builds a new one; ${dropping}`
+          `Nothing tells which object it belongs to. Change or spread the one that was read, and call no constructor; ${dropping}`
       )
     }
     if (isSameJson(result, written)) return next

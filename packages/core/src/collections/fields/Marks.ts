@@ -1,14 +1,12 @@
 /**
- * Tells which stored object a function has moved, changed or spread. Each object that it gets carries a symbol, which a
- * spread copies and JSON leaves out.
+ * Tells which stored object a function has moved, changed or spread. Each object that it gets carries a symbol of its
+ * own, which a spread copies and JSON leaves out.
  */
 import { Option } from "effect"
 import { isSameBytes } from "../../requests/Values.ts"
 import { isPlainObject } from "../Json.ts"
 import { keepsOrder, type Place } from "./Places.ts"
 import { listSteps, type Path, readField } from "./StoredJson.ts"
-
-const markField = Symbol("distkv.origin")
 
 /** A mark has no content of its own, so a log of the value shows no hidden field. */
 const origins = new WeakMap<object, { readonly bytes: Uint8Array; readonly at: string }>()
@@ -34,7 +32,7 @@ export const markObjects = (value: unknown, known: unknown, bytes: Uint8Array, o
   pairObjects(value, known, (object, _, path) => {
     const [mark, at] = [{}, JSON.stringify(path)]
     origins.set(mark, { bytes, at })
-    if (objects.has(at)) Reflect.set(object, markField, mark)
+    if (objects.has(at)) Reflect.set(object, Symbol("distkv.origin"), mark)
   })
 
 /** For the objects within `written`, the JSON of `value`: the places in `bytes` that they come from. */
@@ -43,14 +41,17 @@ export const findOrigins = (
   written: unknown,
   bytes: Uint8Array,
   objects: Objects
-): ReadonlyMap<object, Place> => {
-  const found = new Map<object, Place>()
+): ReadonlyMap<object, ReadonlyArray<Place>> => {
+  const found = new Map<object, ReadonlyArray<Place>>()
   const isOwn = new Map([[bytes, true]])
   pairObjects(value, written, (object, json) => {
-    const origin = origins.get(Reflect.get(object, markField))
-    if (origin === undefined) return
-    if (!isOwn.has(origin.bytes)) isOwn.set(origin.bytes, isSameBytes(origin.bytes, bytes))
-    if (isOwn.get(origin.bytes) && objects.has(origin.at)) found.set(json, objects.get(origin.at)!)
+    const places = Object.getOwnPropertySymbols(object).flatMap((symbol) => {
+      const origin = origins.get(Reflect.get(object, symbol))
+      if (origin === undefined) return []
+      if (!isOwn.has(origin.bytes)) isOwn.set(origin.bytes, isSameBytes(origin.bytes, bytes))
+      return isOwn.get(origin.bytes) ? objects.get(origin.at) ?? [] : []
+    })
+    if (places.length > 0) found.set(json, places)
   })
   return found
 }
@@ -59,6 +60,8 @@ export const findOrigins = (
 export const removeMarks = (value: unknown, seen: Set<unknown> = new Set()): void => {
   if (typeof value !== "object" || value === null || ArrayBuffer.isView(value) || seen.has(value)) return
   seen.add(value)
-  Reflect.deleteProperty(value, markField)
+  for (const symbol of Object.getOwnPropertySymbols(value)) {
+    if (origins.has(Reflect.get(value, symbol))) Reflect.deleteProperty(value, symbol)
+  }
   for (const part of Object.values(value)) removeMarks(part, seen)
 }

@@ -5,7 +5,7 @@
  * Invariant (I250): a hidden field stays with its object. It goes only if the object is removed, or `lost` names it.
  */
 import { isPlainObject } from "../Json.ts"
-import { descend, findHidden, isObjectPlace, isPaired, type Place } from "./Places.ts"
+import { descend, findHidden, isObjectPlace, isPaired, isTidied, type Place, toGist } from "./Places.ts"
 import { isSameJson, type Path, toCanonical, toPattern } from "./StoredJson.ts"
 
 type Json = Record<string, unknown>
@@ -18,28 +18,37 @@ const listHidden = ({ known, stored }: Place, written: Json): ReadonlyArray<read
     !Object.hasOwn(known as Json, name) && !Object.hasOwn(written, name)
   )
 
+/** An object into which several were spread has the fields of all. */
+const join = (places: ReadonlyArray<Place>): Place =>
+  places.reduce((first, next) => ({
+    path: first.path,
+    stored: { ...first.stored as Json, ...next.stored as Json },
+    known: { ...first.known as Json, ...next.known as Json }
+  }))
+
+export interface MergeOptions {
+  /** The stored objects that each written one comes from. */
+  readonly origins: ReadonlyMap<object, ReadonlyArray<Place>>
+  /** The paths of the indexed fields. An old spelling of one is replaced, so that lookups find the record. */
+  readonly indexed: ReadonlyArray<Path>
+  /** Unless it is set, an untouched object that may have been read as a fallback gets no defaults. */
+  readonly fillsAll: boolean
+}
+
 export class Merge {
   readonly result: unknown
   /** A stored field that the result lacks, although the function may not have meant to remove it. */
   lost: Path | undefined
-  private readonly origins: ReadonlyMap<object, Place>
-  private readonly fillsAll: boolean
+  private readonly options: MergeOptions
   /** The stored objects for which the function has returned a marked one. */
   private readonly claimed: ReadonlySet<unknown>
-  private readonly kept = new Set<unknown>()
+  private readonly kept: Set<unknown>
   private readonly newLabels = new Set<string>()
 
-  /** Unless `fillsAll` is set, an untouched object that may have been read as a fallback gets no defaults. */
-  constructor(
-    root: Place,
-    objects: Iterable<Place>,
-    written: unknown,
-    origins: ReadonlyMap<object, Place>,
-    fillsAll: boolean
-  ) {
-    this.origins = origins
-    this.fillsAll = fillsAll
-    this.claimed = new Set(Array.from(origins.values(), ({ stored }) => stored))
+  constructor(root: Place, objects: Iterable<Place>, written: unknown, options: MergeOptions) {
+    this.options = options
+    this.claimed = new Set([...options.origins.values()].flat().map(({ stored }) => stored))
+    this.kept = new Set(this.claimed)
     this.result = this.merge(root, written, [])
     for (const place of objects) {
       const mayBeRebuilt = !this.kept.has(place.stored) &&
@@ -50,11 +59,13 @@ export class Merge {
 
   /** `at` is what the stored value has in the position of `written`. */
   private merge(at: Place | undefined, written: unknown, path: Path): unknown {
-    const origin = isPlainObject(written) ? this.origins.get(written) : undefined
-    if (origin !== undefined) return this.mergeFields(origin, written as Json, path)
+    const origin = isPlainObject(written) ? this.options.origins.get(written) : undefined
+    if (origin !== undefined) return this.mergeFields(join(origin), written as Json, path)
     const paired = at !== undefined && isPaired(at) ? at : undefined
     if (at?.stored !== undefined && paired === undefined) {
-      if (isSameJson(at.known, written)) return at.stored
+      if (isSameJson(at.known, written)) {
+        return this.options.indexed.some((one) => isSameJson(one, path)) && isTidied(at) ? written : at.stored
+      }
       if (Array.isArray(at.stored) && Array.isArray(at.known) && Array.isArray(written)) this.checkElements(at)
     }
     if (isPlainObject(written)) return this.mergeUnmarked(paired, written, path)
@@ -81,7 +92,7 @@ export class Merge {
     if (at === undefined) return Object.fromEntries(fields)
     this.kept.add(at.stored)
     const isStored = ([name]: readonly [string, unknown]): boolean => Object.hasOwn(at.stored as Json, name)
-    const mayBeFallback = !this.fillsAll && path.length > 0 && isSameJson(at.known, written) &&
+    const mayBeFallback = !this.options.fillsAll && path.length > 0 && isSameJson(at.known, written) &&
       fields.some((field) =>
         isStored(field) && !isPaired(descend(at, field[0])) && !isSameJson(field[1], written[field[0]])
       )
@@ -94,16 +105,21 @@ export class Merge {
     const hasOnlyGrown = parts.every(({ known }, index) => isSameJson(known, written[index]))
     const values = hasOnlyGrown ? [] : parts.filter((part) => !isObjectPlace(part)).reverse()
     const unused = Map.groupBy(values, ({ known }) => toCanonical(known))
-    return written.map((part, index) => {
+    const mixed = [...unused.values()].filter((alike) => new Set(alike.map(({ stored }) => toGist(stored))).size > 1)
+    const sizes = mixed.map(({ length }) => length)
+    const merged = written.map((part, index) => {
       const place = hasOnlyGrown ? parts[index] : unused.size > 0 ? unused.get(toCanonical(part))?.pop() : undefined
       return this.merge(place, part, [...path, index])
     })
+    // Of elements that read alike, nothing tells which one the function has removed.
+    this.lost ??= mixed.find(({ length }, i) => length > 0 && length < sizes[i]!)?.[0]?.path
+    return merged
   }
 
   /** An array that the schema sorts or filters is replaced as a whole. */
   private checkElements({ known, path, stored }: Place): void {
-    const shown = new Set((known as ReadonlyArray<unknown>).map(toCanonical))
-    const index = (stored as ReadonlyArray<unknown>).findIndex((part) => !shown.has(toCanonical(part)))
+    const shown = new Set((known as ReadonlyArray<unknown>).map(toGist))
+    const index = (stored as ReadonlyArray<unknown>).findIndex((part) => !shown.has(toGist(part)))
     if (index >= 0) this.lost ??= [...path, index]
   }
 }

@@ -1,6 +1,7 @@
 /** Compares a stored value with the form in which its schema knows it, part by part. */
+import { Predicate } from "effect"
 import { isPlainObject } from "../Json.ts"
-import { isSameJson, listSteps, type Path, readAt, readField } from "./StoredJson.ts"
+import { isSameJson, listSteps, type Path, readAt, readField, toCanonical } from "./StoredJson.ts"
 
 /** A part of a stored value. `known` is what a write of it would store, as it was read. Either may be absent. */
 export interface Place {
@@ -25,7 +26,18 @@ const listLeaves = (tree: unknown, path: Path = []): ReadonlyArray<Path> =>
 /** Elements that are records may each have other fields, and all elements are read for each one. */
 const maxComparedFields = 16
 
-const toText = (leaf: unknown): string => typeof leaf === "object" ? "" : `${typeof leaf} ${String(leaf)}`
+/** A text that the spellings of a value share: in either case, with spaces around, as a string, or as a time. */
+export const toGist = (part: unknown): string => {
+  const isTime = Predicate.isDate(part) || (typeof part === "string" && /^\d{4}-\d\d-\d\d/.test(part))
+  if (typeof part === "object" && !isTime) return toCanonical(part)
+  return ((isTime && new Date(part).toJSON()) || String(part)).trim().toLowerCase()
+}
+
+/** True if the schema reads only another spelling of the stored part. Replacing that loses nothing. */
+export const isTidied = ({ known, stored }: Place): boolean => known !== undefined && toGist(stored) === toGist(known)
+
+/** A user's object may contain itself. */
+const toText = (leaf: unknown): string => typeof leaf === "object" && !Predicate.isDate(leaf) ? "" : toGist(leaf)
 
 /** False if a schema has sorted, filtered or extended the array, so that an index no longer tells the element. */
 export const keepsOrder = (from: ReadonlyArray<unknown>, to: ReadonlyArray<unknown>): boolean =>
@@ -51,7 +63,7 @@ export const listObjects = (place: Place): ReadonlyArray<Place> =>
 
 /** The first stored field that the schema hides or reads otherwise. It leaves out those of the objects within. */
 export const findHidden = (place: Place): Path | undefined => {
-  if (!isPaired(place)) return isSameJson(place.stored, place.known) ? undefined : place.path
+  if (!isPaired(place)) return place.stored === place.known || isTidied(place) ? undefined : place.path
   for (const part of listParts(place)) {
     const found = isObjectPlace(part) ? undefined : findHidden(part)
     if (found !== undefined) return found

@@ -5,7 +5,14 @@ import { InvalidRequest, type ReadError } from "../../DistKvError.ts"
 import { capture, findUnknownName } from "../../domain/calls/Capture.ts"
 import type { Key } from "../../domain/Entry.ts"
 import { findSpecFlaw, type IndexSpec, maxIndexesPerKey } from "../../domain/indexes/Definition.ts"
-import { isIndexValue, isTooDeep, maxDepth, parseRecord, readField } from "../../domain/indexes/IndexKeys.ts"
+import {
+  type IndexValue,
+  isIndexValue,
+  isTooDeep,
+  maxDepth,
+  parseRecord,
+  readField
+} from "../../domain/indexes/IndexKeys.ts"
 import { toCopyKey } from "../../domain/indexes/Layout.ts"
 import { now } from "../../recipes/Store.ts"
 import { type Checked, checkTimeout, invalid, isObject } from "../../requests/Checks.ts"
@@ -28,12 +35,17 @@ const checkDefinition = (prefix: string, name: string, given: unknown): Checked<
   return flaw === null ? { prefix: prefix as Key, on: on as ReadonlyArray<Key>, unique } : refuse(flaw)
 }
 
+/** True if `stored` is `read`, or the only form of it as a numeral, a plain date or milliseconds since 1970. */
+const isSpellingOf = (stored: unknown, read: IndexValue): boolean =>
+  stored === read || stored === String(read) || (typeof stored === "string" && read === `${stored}T00:00:00.000Z`) ||
+  (Number.isInteger(stored) && read === new Date(stored as number).toJSON())
+
 export class IndexSet {
   readonly kv: Store
   readonly byName: ReadonlyMap<string, Declaration>
   private readonly all: ReadonlyArray<Declaration>
   private readonly unique: ReadonlyArray<Declaration>
-  private readonly paths: ReadonlyArray<ReadonlyArray<string>>
+  readonly paths: ReadonlyArray<ReadonlyArray<string>>
 
   private constructor(kv: Store, specs: ReadonlyMap<string, IndexSpec>) {
     this.kv = kv
@@ -80,7 +92,7 @@ export class IndexSet {
     return Effect.flatMapEager(Effect.flatMapEager(runCodec(codec.decode, bytes), toView), (view) => {
       const path = this.paths.find((one) => {
         const read = readField(view, one)
-        return isIndexValue(read) && read !== readField(stored, one)
+        return isIndexValue(read) && !isSpellingOf(readField(stored, one), read)
       })
       return path === undefined ? Exit.succeed(bytes) : Exit.fail(
         `the indexed field "${

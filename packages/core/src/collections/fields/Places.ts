@@ -28,9 +28,9 @@ const maxComparedFields = 16
 
 /** A text that the spellings of a value share: in either case, with spaces around, as a string, or as a time. */
 export const toGist = (part: unknown): string => {
-  const isTime = Predicate.isDate(part) || (typeof part === "string" && /^\d{4}-\d\d-\d\d/.test(part))
-  if (typeof part === "object" && !isTime) return toCanonical(part)
-  return ((isTime && new Date(part).toJSON()) || String(part)).trim().toLowerCase()
+  if (Predicate.isDate(part)) return toGist(part.toJSON())
+  if (typeof part !== "string") return toCanonical(part)
+  return ((/^\d{4}-\d\d-\d\d/.test(part) && new Date(part).toJSON()) || part).trim().toLowerCase()
 }
 
 /** True if the schema reads only another spelling of the stored part. Replacing that loses nothing. */

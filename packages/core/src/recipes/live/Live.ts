@@ -1,6 +1,5 @@
 /** `live` and `liveMap`. */
 import { Deferred, Effect, Option, Result, Schema, type Scope, Stream } from "effect"
-import { copyValue } from "../../collections/Copy.ts"
 import type { DistKv, WatchRange } from "../../DistKv.ts"
 import type { ReadError } from "../../DistKvError.ts"
 import type { LiveMap, LiveMapState, LiveOptions, LiveValue, LiveValueState, Recipes } from "../../DistKvRecipes.ts"
@@ -26,9 +25,7 @@ const makeDecoder = <A, R>(schema: Schema.Codec<A, unknown, R, unknown>, format:
   )
   return ({ value }: Entry): Effect.Effect<Result.Result<A, string>, never, R> =>
     Effect.try({ try: () => utf8.decode(value), catch: () => "the value is not valid UTF-8" }).pipe(
-      Effect.flatMap((text) =>
-        Effect.mapBoth(decode(text), { onFailure: ({ message }) => message, onSuccess: copyValue })
-      ),
+      Effect.flatMap((text) => Effect.mapError(decode(text), ({ message }) => message)),
       // A transformation that throws on one value must not end the watch.
       Effect.catchDefect((defect) => Effect.fail(String(defect))),
       Effect.result

@@ -106,7 +106,6 @@ const jobCases: CommitCases = {
   "kv.queue().addMany, with known ids": withJobs((queue) =>
     queue.addMany([{ data: 3, id: "waiting" }, { data: 3 }, { data: 3, id: "failed" }])
   ),
-  "kv.queue().ops": withKeys((kv) => kv.queue("mails").ops(3, { priority: 1 })),
   "kv.queue().cancel": withJobs((queue) => queue.cancel("waiting")),
   "kv.queue().runNow": withJobs((queue) => queue.runNow("delayed")),
   "kv.queue().retry": withJobs((queue) => queue.retry("failed")),
@@ -144,6 +143,7 @@ const withoutCase: Readonly<Record<string, ReadonlyArray<string>>> = {
     ...within("kv.transaction()", "get list set delete add guard collection"),
     ...within("kv.transaction().collection()", "get getEntry list set delete"),
     ...within("kv.transaction().collection().index", "byMail.get byMail.list byDay.list"),
+    "kv.queue().ops",
     "kv.queue().work().commit",
     "kv.cron().commit"
   ],

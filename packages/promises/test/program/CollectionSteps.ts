@@ -93,6 +93,6 @@ export const collectionSteps: Steps = {
       }
     }
     const lost = draw.random.pick([new Map([[1, 2]]), new Set([1]), Promise.resolve(1), Infinity])
-    await rejection("InvalidRequest", kv.collection(own).set("a", { lost }))
+    await rejection("InvalidRequest", kv.collection(`${own}lost/`).set("a", { lost }))
   }
 }

@@ -97,15 +97,12 @@ describe.each(cases)("%s, with %s for each request", (store, wrapper) => {
       assert.lengthOf(listProcessLeases(yield* DistKv), 1)
     }))
 
-  it("a lost field gets one warning", async () => {
-    const log = await run(function*() {
-      for (const key of ["a", "b"]) {
-        yield* (yield* DistKv).set(`users/${key}`, '{"n":1,"unknown":1}')
-        const users = yield* request(Collection.make("users/", Schema.Struct({ n: Schema.Int })))
-        yield* users.update(key, ({ n }) => ({ n: n + 1 }))
-      }
+  it("a collection cannot lie within that of another request", async () => {
+    await run(function*() {
+      yield* request(Collection.make("users/", Schema.Int))
+      const refusal = yield* Effect.flip(request(Collection.make("users/ann/", Schema.Int)))
+      assert.include(refusal.message, 'shares keys with the collection "users/"')
     })
-    assert.lengthOf(log.filter((line) => line.includes('"unknown"')), 1)
   })
 })
 

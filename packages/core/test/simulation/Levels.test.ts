@@ -256,6 +256,8 @@ describe("a wrong clock", () => {
     const cluster = start()
     const [behind, other] = [cluster.leader()!, findFollower(cluster)]
     moveClock(cluster, behind, -48)
+    // The followers report once more before their upgrade.
+    cluster.run(5000)
     upgradeAll(cluster)
     assert.deepStrictEqual([cluster.leader(), typeof readUpgrade(cluster)?.finishesAt], [behind, "number"])
     cluster.node(behind).onEnd = () => {}

@@ -101,7 +101,10 @@ describe("a hello", () => {
     for (const hello of hellos) {
       const bytes = encodeHello(hello)
       for (let length = 0; length < bytes.length; length++) {
-        assert.isString(decodeHello(bytes.subarray(0, length)))
+        const read = decodeHello(bytes.subarray(0, length))
+        // The hellos of early releases end after the name. Their level of 0 gets them the refusal that names the way.
+        if (length < 57 + Buffer.byteLength(hello.nodeId)) assert.isString(read)
+        else assert.propertyVal(read, "level", 0)
       }
       for (let run = 0; run < 2000; run++) {
         const damaged = Buffer.from(bytes)

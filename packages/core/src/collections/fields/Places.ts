@@ -1,7 +1,7 @@
 /** Compares a stored value with the form in which its schema knows it, part by part. */
 import { Predicate } from "effect"
 import { isPlainObject } from "../Json.ts"
-import { isSameJson, listSteps, type Path, readAt, readField, toCanonical } from "./StoredJson.ts"
+import { isSameJson, listSteps, type Path, readAt, readField, toCanonical, toIsoTime } from "./StoredJson.ts"
 
 /** A part of a stored value. `known` is what a write of it would store, as it was read. Either may be absent. */
 export interface Place {
@@ -30,7 +30,7 @@ const maxComparedFields = 16
 export const toGist = (part: unknown): string => {
   if (Predicate.isDate(part)) return toGist(part.toJSON())
   if (typeof part !== "string") return toCanonical(part)
-  return ((/^\d{4}-\d\d-\d\d/.test(part) && new Date(part).toJSON()) || part).trim().toLowerCase()
+  return ((/^\d{4}-\d\d-\d\d/.test(part) && toIsoTime(part)) || part).trim().toLowerCase()
 }
 
 /** True if the schema reads only another spelling of the stored part. Replacing that loses nothing. */

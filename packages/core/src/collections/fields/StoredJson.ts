@@ -1,5 +1,5 @@
 /** Stored values as JSON trees, which keep the digits of long numbers. */
-import { Result } from "effect"
+import { DateTime, Option, Result } from "effect"
 import { isPlainObject } from "../Json.ts"
 
 export type Path = ReadonlyArray<string | number>
@@ -54,6 +54,10 @@ export const isSameJson = (a: unknown, b: unknown): boolean => {
   return steps.length === listSteps(b).length &&
     steps.every((step) => isSameJson(readField(a, step), readField(b, step)))
 }
+
+/** The JSON of the `Date` for this text or these milliseconds since 1970; null if there is none. */
+export const toIsoTime = (time: string | number): string | null =>
+  Option.getOrNull(Option.map(DateTime.make(time), DateTime.formatIso))
 
 export const toBytes = (tree: unknown): Uint8Array => encoder.encode(JSON.stringify(tree))
 

@@ -18,6 +18,7 @@ import { now } from "../../recipes/Store.ts"
 import { type Checked, checkTimeout, invalid, isObject } from "../../requests/Checks.ts"
 import { writeOptions } from "../../requests/WriteChecks.ts"
 import { type Codec, runCodec } from "../Codec.ts"
+import { toIsoTime } from "../fields/StoredJson.ts"
 import { Declaration } from "./Declaration.ts"
 
 type Store = DistKv["Service"]
@@ -38,7 +39,7 @@ const checkDefinition = (prefix: string, name: string, given: unknown): Checked<
 /** True if `stored` is `read`, or the only form of it as a numeral, a plain date or milliseconds since 1970. */
 const isSpellingOf = (stored: unknown, read: IndexValue): boolean =>
   stored === read || stored === String(read) || (typeof stored === "string" && read === `${stored}T00:00:00.000Z`) ||
-  (Number.isInteger(stored) && read === new Date(stored as number).toJSON())
+  (Number.isInteger(stored) && read === toIsoTime(stored as number))
 
 export class IndexSet {
   readonly kv: Store

@@ -25,7 +25,7 @@ it("shows a lookup and its records in the trace", async () => {
         Effect.map(Effect.andThen(seats.set("a", { row: 1 }), seats.index.byRow.list()), () => always(false, "the end"))
     }
   }), { ...oneCall, settleMs: 3000 })
-  await expect(explored).rejects.toThrow(/look up seats\/ in an index.*"seats\/a".*getMany seats\/a/s)
+  await expect(explored).rejects.toThrow(/look up seats\/ in an index.*'seats\/a'.*getMany seats\/a/s)
 })
 
 it("fails for a defect in a forked fiber, but not for its typed error", async () => {

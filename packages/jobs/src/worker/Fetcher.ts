@@ -33,6 +33,8 @@ export class Fetcher implements Carrier, QueueListener {
   readonly requests: Set<Deferred.Deferred<void>> = new Set()
   /** True if the store may hold other claims of this process than `held`. */
   private needsRecovery = false
+  /** True if the last claim got no reply. Other writes then go without one, so that they do not share its fate. */
+  private lacksReply = false
   private readonly engine: Engine
   /** The free slots for which claims are on their way. */
   private reserved = 0
@@ -99,7 +101,7 @@ export class Fetcher implements Carrier, QueueListener {
 
   carry(txn: Write, writes: ReadonlyArray<Write>): Effect.Effect<boolean, ServiceError> | null {
     const { engine } = this
-    if (engine.leaseId === null || this.isUncertain) return null
+    if (engine.leaseId === null || this.isUncertain || this.lacksReply) return null
     const slots = writes.flatMap(({ freeSlot }) => freeSlot ?? [])
     const plan = this.plan(slots.length, writes.length - slots.length)
     return plan === null || plan.suspects === "take" ? null : this.send(plan, engine.leaseId, txn, slots)
@@ -186,6 +188,7 @@ export class Fetcher implements Carrier, QueueListener {
     const end = (response: Claimed | null, isUnknown: boolean): void => {
       if (!settle(response)) this.pausedUntil = engine.now() + pauseMs.afterStaleAnswer
       this.needsRecovery ||= isUnknown
+      this.lacksReply = isUnknown
       if (response !== null) {
         for (const freeSlot of slots) freeSlot()
         engine.handOut(this, readClaims(queue, response.entries, { claimant, lease, revision: response.revision }))

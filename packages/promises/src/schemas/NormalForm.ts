@@ -16,7 +16,7 @@ import type { Validate } from "./Validate.ts"
 /** Reads with a schema, and leaves its output as it is. */
 type Check = Validate<unknown>
 
-/** A form that an update compares with also lacks the declared fields that its function cannot see, so they are kept. */
+/** To compare, an update also leaves out the declared fields that its function cannot see, and so keeps them. */
 export type Purpose = "store" | "compare"
 
 type Groups = ReadonlyArray<ReadonlyArray<Difference>>

@@ -159,8 +159,9 @@ const runOn = (node) => {
 if (isNewEnough(process.versions.node)) {
   if (v8Options.length > 0 && canRestart()) {
     try {
-      // The last option also covers the time before the handler above exists.
-      const options = [...process.execArgv, ...v8Options, "--disable-sigusr1"]
+      // The last option also covers the time before the handler above exists. It blocks the signal for every handler,
+      // so a command would never get it.
+      const options = [...process.execArgv, ...v8Options, ...runsCommand ? [] : ["--disable-sigusr1"]]
       process.execve(process.execPath, [process.execPath, ...options, self, ...process.argv.slice(2)])
     } catch {
       // Replacing the process is not allowed here, so it runs without the options.

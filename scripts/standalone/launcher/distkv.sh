@@ -19,4 +19,8 @@ if ! _DISTKV_SHELL_CHANGES=$(NODE_OPTIONS='' "$lib/node" "$lib/probe.mjs" </dev/
 fi
 
 export _DISTKV_SHELL_CHANGES
+# The option blocks the signal for every handler, so a command after -- would never get it.
+for word; do
+  if [ "$word" = -- ]; then exec "$lib/node" "$lib/start.mjs" "$@"; fi
+done
 exec "$lib/node" --disable-sigusr1 "$lib/start.mjs" "$@"

@@ -57,8 +57,13 @@ forEachKind((store) =>
     others.abort()
     const [ends] = await Promise.all([Promise.allSettled(excess), Promise.allSettled(flood)])
     assert.deepStrictEqual(ends.map((end) => end.status === "rejected" && toReason(end.reason)), ["load", "load"])
-    assert.strictEqual((await kv.metrics()).overloadedBy?.load, 2)
-    assert.include(await kv.metrics({ format: "prometheus" }), `distkv_overload_reasons_total{reason="load"} 2\n`)
+    // Over HTTP, the flood's connections can keep a further one waiting for longer than `metrics` does.
+    const [metrics, text] = await vi.waitFor(
+      async () => [await kv.metrics(), await kv.metrics({ format: "prometheus" })] as const,
+      90_000
+    )
+    assert.strictEqual(metrics.overloadedBy?.load, 2)
+    assert.include(text, `distkv_overload_reasons_total{reason="load"} 2\n`)
   })
 )
 

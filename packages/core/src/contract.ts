@@ -134,6 +134,7 @@ export { type Checked, checkKeys, readMillis } from "./requests/Checks.ts"
 export { checkKeepAlives } from "./requests/KeepAliveChecks.ts"
 export { checkLeaseList } from "./requests/LeaseListChecks.ts"
 export { escapeLogText } from "./requests/LogText.ts"
+export { CallOrder } from "./requests/order/CallOrder.ts"
 export * as Requests from "./requests/Requests.ts"
 export {
   type AnyCall,

@@ -35,7 +35,8 @@ export {
   splitHostPort
 } from "./domain/HostPort.ts"
 export { refusalText } from "./domain/Identity.ts"
-export { describeIndex } from "./domain/indexes/Definition.ts"
+export { describeIndex, toIndexShape } from "./domain/indexes/Definition.ts"
+export { findUniquePart, toIndexKeys } from "./domain/indexes/IndexKeys.ts"
 export { indexRoot, toEntryBase } from "./domain/indexes/Layout.ts"
 export { intersect, isWithin, type KeyInterval } from "./domain/KeyInterval.ts"
 export { maxLeasesAtOnce } from "./domain/Lease.ts"

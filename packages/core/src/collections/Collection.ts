@@ -1,19 +1,19 @@
 /** Typed values below a prefix, built on the calls of `DistKv`, so that nodes and remote clients share them. */
 import { Effect, Exit, Option, Record, Schema, Stream } from "effect"
-import { type CallOptions, DistKv, type LeaseOption } from "../DistKv.ts"
-import { InvalidRequest, type ReadError } from "../DistKvError.ts"
+import { DistKv, type LeaseOption } from "../DistKv.ts"
+import { InvalidRequest } from "../DistKvError.ts"
 import { capture } from "../domain/calls/Capture.ts"
 import { checkOptions, refuse, schemaRule } from "../recipes/Arguments.ts"
 import { type LiveDecoder, openCopy, viewMap, viewValue } from "../recipes/live/Live.ts"
 import { capturing } from "../requests/CapturedCalls.ts"
 import { checkBound, type Checked, checkFlag, invalid } from "../requests/Checks.ts"
+import { addPrecondition } from "../requests/order/Preconditions.ts"
 import { type AnyCall, describeCollection } from "../requests/slips/Accesses.ts"
 import { withSlipChecks } from "../requests/slips/FiberCalls.ts"
 import { learnStore } from "../requests/StoreIdentity.ts"
 import { Guard, Op } from "../Txn.ts"
 import { type Codec, schemaCodec, type ValueFormat } from "./Codec.ts"
 import type { CollectionCalls } from "./CollectionCalls.ts"
-import { copyValue } from "./Copy.ts"
 import type { IndexDefinitions, IndexTypes } from "./indexes/IndexCalls.ts"
 import { IndexSet } from "./indexes/IndexSet.ts"
 import { makeIndexes, withIndexSlipChecks } from "./indexes/Lookups.ts"
@@ -21,7 +21,7 @@ import { Keyspace, toKeyspaceField } from "./Keyspace.ts"
 import { optionNames } from "./Options.ts"
 import { claimPrefix } from "./Overlaps.ts"
 import { entries, getMany, list, watch } from "./Ranges.ts"
-import { update } from "./Update.ts"
+import { makeWrites } from "./Writes.ts"
 
 /**
  * The keys below a prefix, with values of type `A`. All keys in arguments and results are relative to the prefix. A
@@ -50,7 +50,8 @@ const makeTxnParts = <A, In>(
   present: (key) => Guard.present(keys.toFull(key)),
   unchanged: ({ key, modRevision }) => Guard.modRevision(keys.toFull(key), "=", modRevision),
   op: {
-    set: (key, value, options) => Op.set(keys.toFull(key), encodeNow(keys, key, value, options), options),
+    set: (key, value, options) =>
+      addPrecondition(Op.set(keys.toFull(key), encodeNow(keys, key, value, options), options), keys.indexes),
     delete: (key) => Op.delete(keys.toFull(key)),
     get: (key, options) => Op.get(keys.toFull(key), options),
     list: (options = {}) => Op.list(keys.toFullRange(capture(options)))
@@ -106,40 +107,6 @@ const declaringFirst = <A, In>(reads: Reads<A, In>, { declare }: IndexSet): Read
     return Effect.isEffect(made) ? Effect.andThen(declare, made) : Stream.onStart(made, declare)
   }) as unknown as Reads<A, In>
 
-const makeWrites = <A, In>(kv: Store, keys: Keyspace<A, In>): Pick<Collection<A, In>, "set" | "update" | "delete"> => {
-  const { indexes } = keys
-  const inTurn = <Options extends CallOptions | undefined, B, E>(
-    key: string,
-    isDelete: boolean,
-    options: Options,
-    write: (options: Options) => Effect.Effect<B, E>
-  ): Effect.Effect<B, E | ReadError> =>
-    indexes === null ? write(options) : indexes.whenWritable(key, isDelete, options, write)
-  return {
-    set: (key, value, given) => {
-      const options = capture(given)
-      return Effect.flatMapEager(checkOptions(options, optionNames.set), () => keys.checkLease(options)).pipe(
-        Effect.andThen(keys.encode(key, value)),
-        Effect.flatMap((bytes) => inTurn(key, false, options, (rest) => kv.set(keys.toFull(key), bytes, rest)))
-      )
-    },
-    update: ((key, f, given) => {
-      const initial = copyValue(given?.initial)
-      const options = initial === undefined ? capture(given) : { ...capture(given), initial }
-      return Effect.flatMapEager(
-        keys.checkLease(options),
-        () => inTurn(key, false, options, (rest) => update(kv, keys, key, f, rest))
-      )
-    }) as Collection<A, In>["update"],
-    delete: capturing((key, options) =>
-      Effect.flatMap(
-        checkOptions(options, optionNames.delete),
-        () => inTurn(key, true, options, (rest) => kv.delete(keys.toFull(key), rest))
-      )
-    )
-  }
-}
-
 interface Settings {
   readonly indexes?: unknown
   readonly format?: ValueFormat | undefined
@@ -161,8 +128,9 @@ export const makeCollection = <A, In>(
   if (keeps instanceof InvalidRequest) return keeps
   const isJson = (settings?.format ?? "json") === "json"
   if (keeps && !isJson) return invalid('keepUnknownFields needs the format "json"')
-  const indexes = IndexSet.make(kv, prefix, settings?.indexes, isJson)
+  const indexes = IndexSet.make(kv, prefix, settings?.indexes, codec)
   if (indexes instanceof InvalidRequest) return indexes
+  if (indexes !== null && !isJson) return invalid('indexes need the format "json"')
   const overlaps = checkFlag("overlaps", settings?.overlaps)
   if (overlaps instanceof InvalidRequest) return overlaps
   const overlap = overlaps ? null : claimPrefix(kv, prefix)
@@ -202,7 +170,7 @@ export const Collection: {
     RE = never,
     Format extends ValueFormat = "json",
     Encoded = unknown,
-    const Definitions extends IndexDefinitions<NoInfer<Encoded>> = never
+    const Definitions extends IndexDefinitions<NoInfer<Encoded>, NoInfer<A>> = never
   >(
     prefix: string,
     schema: Schema.Codec<A, Stored[NoInfer<Format>], RD, RE> & { readonly Encoded: Encoded },

@@ -104,8 +104,8 @@ export class Keyspace<A, In> {
   }
 
   private checkIndexed(encoded: Effect.Effect<Uint8Array, string>): Effect.Effect<Uint8Array, string> {
-    const { codec, indexes } = this
-    return indexes === null ? encoded : Effect.flatMapEager(encoded, (bytes) => indexes.checkRecord(codec, bytes))
+    const { indexes } = this
+    return indexes === null ? encoded : Effect.flatMapEager(encoded, (bytes) => indexes.checkRecord(bytes))
   }
 
   private nameKey(key: string, encoded: Effect.Effect<Uint8Array, string>): Effect.Effect<Uint8Array, InvalidRequest> {

@@ -72,7 +72,7 @@ const IndexStep = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: maxIn
  * - `MarkLeases`: leaders have served for `servedMs` in all. No keep-alive has reached the leases `marked` in this
  *   term, and one has reached those `cleared`.
  * - `DeclareIndex`, `DropIndex`: begin to fill or to drop an index. A leader continues with `AdvanceIndex`. Each step
- *   takes at most `most` keys.
+ *   takes at most `most` keys. `owner` is the credential whose share the index counts against.
  */
 export const Command = Schema.TaggedUnion({
   NoOp: {},
@@ -132,7 +132,7 @@ export const Command = Schema.TaggedUnion({
     marked: Schema.Array(LeaseId).check(Schema.isMaxLength(maxLeasesAtOnce)),
     cleared: Schema.Array(LeaseId).check(Schema.isMaxLength(maxLeasesAtOnce))
   },
-  DeclareIndex: { spec: IndexSpec, most: IndexStep },
+  DeclareIndex: { spec: IndexSpec, most: IndexStep, owner: Schema.optionalKey(LeaseOwner) },
   DropIndex: { id: IndexId, prefix: Key },
   AdvanceIndex: { id: IndexId, drops: Schema.Boolean, most: IndexStep }
 })
@@ -271,13 +271,15 @@ export const outcomeOfRow = (row: number): FormatName => byRow.get(row) ?? "Seal
 
 /** The flaws of a `set` in the order of their numbers. */
 const flaws = SetFlaw.literals
-const indexFlaws = IndexFlaw.literals
+/** These flaws share their numbers with the index. Those of `tooDeep`, which came later, follow all of theirs. */
+const indexFlaws = IndexFlaw.literals.filter((flaw) => flaw !== "tooDeep")
+const firstTooDeep = indexFlaws.length * indexNumbers
 
 /** The highest number in an outcome that packs several into it. */
 export const maxNumberIn: Readonly<Partial<Record<FormatName, number>>> = {
   TxnDone: 2 * maxTxnEntries + 1,
   TxnRefused: 2 * flaws.length * maxWideTxnOperations - 1,
-  IndexRefused: indexFlaws.length * indexNumbers - 1
+  IndexRefused: firstTooDeep + indexNumbers - 1
 }
 
 /**
@@ -300,7 +302,9 @@ export const numberIn = (outcome: Outcome): number => {
     case "TxnRefused":
       return 2 * (flaws.length * outcome.place + flaws.indexOf(outcome.flaw)) + (outcome.succeeded ? 1 : 0)
     case "IndexRefused":
-      return indexFlaws.length * outcome.index + indexFlaws.indexOf(outcome.flaw)
+      return outcome.flaw === "tooDeep"
+        ? firstTooDeep + outcome.index
+        : indexFlaws.length * outcome.index + indexFlaws.indexOf(outcome.flaw)
     default:
       return 0
   }
@@ -355,6 +359,7 @@ export const outcomeFrom = (
       return { _tag: name, revision, succeeded: number % 2 === 1, place: Math.floor(rest / flaws.length), flaw }
     }
     case "IndexRefused": {
+      if (number >= firstTooDeep) return { _tag: name, revision, index: number - firstTooDeep, flaw: "tooDeep" }
       const flaw = indexFlaws[number % indexFlaws.length]!
       return { _tag: name, revision, index: Math.floor(number / indexFlaws.length), flaw }
     }

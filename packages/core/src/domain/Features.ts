@@ -82,7 +82,7 @@ export const ownFeatures: number = Object.values(feature).reduce((all, bit) => a
 export const floorLevel = 5
 
 /** The first release of each level from `floorLevel` on. Add one to begin a new level. */
-const firstReleases: ReadonlyArray<string> = ["0.9.0"]
+const firstReleases: ReadonlyArray<string> = ["0.9.0", "0.10.0"]
 
 /** The level of this program. */
 export const ownLevel: number = floorLevel + firstReleases.length - 1

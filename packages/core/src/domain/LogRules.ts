@@ -35,3 +35,9 @@ export const notesTermStarts = (membership: Membership): boolean => levelOf(memb
 
 /** True if only the state machine changes the keys of indexes. Before, they were ordinary keys. */
 export const closesIndexKeys = (membership: Membership): boolean => levelOf(membership) >= 5
+
+/**
+ * True if an index can have defaults, nulls and an owner, the wider limits apply, and a unique index refuses a record
+ * that is too deep for it. Before, such a record was stored, and was in no index.
+ */
+export const extendsIndexes = (membership: Membership): boolean => levelOf(membership) >= 6

@@ -121,8 +121,8 @@ export class ModifyQueue {
   }
 
   /**
-   * Takes the first call, and those that have at least as much time left, but not more than twice as much: a write ends
-   * at the first deadline, and then its outcome may be unknown to all. Calls that are taken already stay so.
+   * Takes the first call, and the next ones while they have about as much time left, up to twice as much: a write ends at
+   * the first deadline, and then its outcome may be unknown to all. Calls that are taken already stay so.
    */
   private take(): void {
     this.waiting = this.waiting.filter(({ isOver }) => !isOver)
@@ -130,8 +130,10 @@ export class ModifyQueue {
     if (first === undefined) return
     const now = this.now()
     const latest = now + 2 * Math.max(0, first.deadline - now)
-    for (const call of this.waiting) call.isTaken = call.deadline >= first.deadline && call.deadline <= latest
-    first.isTaken = true
+    for (const call of this.waiting) {
+      if (call !== first && (call.deadline < first.deadline - toleranceMs || call.deadline > latest)) break
+      call.isTaken = true
+    }
     this.taken = [...this.taken, ...this.waiting.filter(({ isTaken }) => isTaken)]
     this.waiting = this.waiting.filter(({ isTaken }) => !isTaken)
     if (this.known !== null) this.known = { ...this.known, isConfirmed: false }

@@ -1,10 +1,12 @@
 /**
- * The outermost layer of a node's and a client's `DistKv`: each call gets copies of its arguments. Each member is
- * written out, so that a new call does not compile without its line.
+ * The outermost layer of a node's and a client's `DistKv`: each call gets copies of its arguments, and each write
+ * its place in the order. Each member is written out, so that a new call does not compile without its line.
  */
 import { Effect } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import { capture, captureBatch, captureValue } from "../domain/calls/Capture.ts"
+import { CallOrder } from "./order/CallOrder.ts"
+import { type OrderedWrites, orderWrites } from "./order/OrderedWrites.ts"
 import { storeCalls } from "./slips/Accesses.ts"
 import { withSlipChecks } from "./slips/FiberCalls.ts"
 import { makeIdentifiable } from "./StoreIdentity.ts"
@@ -16,43 +18,44 @@ type Service = DistKv["Service"]
 export const capturing = <F extends (first: never, second: never, third: never) => unknown>(call: F): F =>
   ((first, second, third) => call(capture(first), capture(second), capture(third))) as F
 
-const inner = new WeakMap<Service, Service>()
+const inner = new WeakMap<Service, { readonly kv: Service; readonly txn: Service["txn"] }>()
 
 export const withCapturedArguments = (kv: Service): Service => {
-  const captured = makeIdentifiable(wrap(kv))
+  const order = new CallOrder()
+  const writes = orderWrites(kv, order)
+  const txn = warningOfUnbounded(kv, writes)
+  const captured = makeIdentifiable(wrap(kv, { ...writes, txn }))
+  order.serve(captured)
   const service = withSlipChecks(captured, captured, storeCalls)
-  inner.set(service, kv)
+  inner.set(service, { kv, txn })
   return service
 }
 
 /** The service without that layer, for a wrapper that has copied the arguments itself. */
-export const withoutCapturing = (service: Service): Service => inner.get(service) ?? service
+export const withoutCapturing = (service: Service): Service => inner.get(service)?.kv ?? service
 
-const warningOfUnbounded = (kv: Service): Service["txn"] => (txn, options) => {
-  const call = kv.txn(txn, options)
+const warningOfUnbounded = (kv: Service, writes: OrderedWrites): Service["txn"] => (txn, options) => {
+  const call = writes.txn(txn, options)
   return deletesUnbounded(txn) ? Effect.andThen(warnOfUnboundedDelete(kv), call) : call
 }
 
 /** `txn` without a copy of its arguments, for a caller that has made them itself and changes them no more. */
-export const findOwnTxn = (service: Service): Service["txn"] => {
-  const kv = inner.get(service)
-  return kv === undefined ? service.txn : warningOfUnbounded(kv)
-}
+export const findOwnTxn = (service: Service): Service["txn"] => inner.get(service)?.txn ?? service.txn
 
-const wrap = (kv: Service): Service => ({
+const wrap = (kv: Service, writes: OrderedWrites): Service => ({
   get: (key, options) => kv.get(key, capture(options)),
   getMany: capturing(kv.getMany),
   list: capturing(kv.list),
   entries: capturing(kv.entries),
   watch: capturing(kv.watch),
-  set: (key, value, options) => kv.set(key, captureValue(value), capture(options)),
-  setMany: (entries, options) => kv.setMany(captureBatch(entries), capture(options)),
-  delete: capturing(kv.delete),
+  set: (key, value, options) => writes.set(key, captureValue(value), capture(options)),
+  setMany: (entries, options) => writes.setMany(captureBatch(entries), capture(options)),
+  delete: capturing(writes.delete),
   deleteRange: capturing<Service["deleteRange"]>((options) =>
-    isUnbounded(options) ? Effect.andThen(warnOfUnboundedDelete(kv), kv.deleteRange(options)) : kv.deleteRange(options)
+    Effect.andThen(isUnbounded(options) ? warnOfUnboundedDelete(kv) : Effect.void, writes.deleteRange(options))
   ),
-  txn: (txn, options) => warningOfUnbounded(kv)(captureBatch(txn), capture(options)),
-  modify: capturing(kv.modify),
+  txn: (txn, options) => writes.txn(captureBatch(txn), capture(options)),
+  modify: capturing(writes.modify),
   openSession: capturing(kv.openSession),
   outcome: capturing(kv.outcome),
   compact: capturing(kv.compact),

@@ -4,6 +4,7 @@ import { InvalidRequest } from "../DistKvError.ts"
 import type { Outcome } from "../domain/Command.ts"
 import { maxKeyBytes } from "../domain/Entry.ts"
 import { describeIndex, findSpecFlaw, indexNumbers, type IndexStatus } from "../domain/indexes/Definition.ts"
+import { maxDepth } from "../domain/indexes/IndexKeys.ts"
 import { findIndexRequest, IndexRequest } from "../domain/indexes/IndexRequest.ts"
 import { indexRoot } from "../domain/indexes/Layout.ts"
 import { maxTxnBytes, maxTxnEntries } from "../domain/Txn.ts"
@@ -21,7 +22,7 @@ export const checkIndexRequest = (txn: Txn): InvalidRequest | null => {
   const decoded = decode(findIndexRequest(txn))
   if (Result.isFailure(decoded)) return invalid(`index: ${decoded.failure.message}`)
   const { success: request } = decoded
-  const flaw = request.action === "declare" ? findSpecFlaw(request.prefix, request.on) : null
+  const flaw = request.action === "declare" ? findSpecFlaw(request) : null
   return flaw === null ? null : invalid(`index: ${flaw}`)
 }
 
@@ -36,8 +37,7 @@ export const explainIndexRefusal = (
   const name = index === undefined ? "an index" : describeIndex(index)
   switch (flaw) {
     case "duplicate": {
-      const message = `another record has the same value in ${name}, so nothing was changed` +
-        (index === undefined ? "" : `. If no code uses that index any more, run \`distkv indexes --drop ${index.id}\``)
+      const message = `another record has the same value in ${name}`
       return answered(() => new InvalidRequest({ message, duplicate: [...index?.on ?? []] }))
     }
     case "overlong":
@@ -45,6 +45,8 @@ export const explainIndexRefusal = (
         `the record's entry in ${name} would be longer than ${maxKeyBytes} bytes, so nothing was changed: ` +
           "shorten those fields or the key, or index a hash"
       )
+    case "tooDeep":
+      return invalid(`${name} cannot hold a record that nests more than ${maxDepth} deep; store that part as a string`)
     case "closed":
       return invalid(`only the store writes the keys below "${indexRoot}", so nothing was changed; use other keys`)
     case "tooMany":

@@ -1,13 +1,22 @@
 /** Serves the txn that inspects, declares or drops indexes. */
 import { Effect, Exit } from "effect"
-import { OutcomeUnknown, type WriteError } from "../DistKvError.ts"
+import { type InvalidRequest, OutcomeUnknown, type WriteError } from "../DistKvError.ts"
 import type { Command, Outcome } from "../domain/Command.ts"
-import { describeIndex, type IndexStatus, maxIndexes } from "../domain/indexes/Definition.ts"
+import {
+  describeIndex,
+  findIndexLimits,
+  type IndexSpec,
+  type IndexStatus,
+  isExtended,
+  toSpec
+} from "../domain/indexes/Definition.ts"
 import type { IndexRequest } from "../domain/indexes/IndexRequest.ts"
+import { extendsIndexes } from "../domain/LogRules.ts"
+import type { Membership } from "../domain/Membership.ts"
 import type { Revision } from "../domain/Position.ts"
 import type { RaftNode } from "../node/RaftNode.ts"
 import { refusedOutcome } from "../requests/Answers.ts"
-import { invalid } from "../requests/Checks.ts"
+import { type Checked, invalid } from "../requests/Checks.ts"
 import type { ReadDemand } from "../requests/Requests.ts"
 import type { Place } from "../requests/SessionChecks.ts"
 import { chooseStep } from "../store/commands/indexes/IndexSteps.ts"
@@ -17,34 +26,46 @@ import type { Calls } from "./Calls.ts"
 
 type Change = Exclude<IndexRequest, { readonly action: "inspect" }>
 
-const toStatus = ({ base: _base, cursor: _cursor, on, paths: _paths, ...rest }: Index): IndexStatus => ({
-  ...rest,
-  on: [...on]
-})
+interface Asked {
+  readonly request: IndexRequest
+  readonly timeout: number
+  readonly place: Place | null
+  /** The caller's credential, if it has a share of the indexes. */
+  readonly owner: string | null
+}
 
-const toCommand = (node: RaftNode, change: Change): Command =>
-  change.action === "drop"
-    ? { _tag: "DropIndex", id: change.id, prefix: change.prefix }
-    : { _tag: "DeclareIndex", spec: change, most: chooseStep(node.state.parts.turnWork) }
+const toStatus = (index: Index): IndexStatus => {
+  const { duplicates, filled, id, overlong, state } = index
+  return { ...toSpec(index), id, state, filled, duplicates, overlong }
+}
 
-const toRevision = (change: Change) => (outcome: Outcome, record: Uint8Array): Exit.Exit<Revision, WriteError> => {
-  if (outcome._tag === "Done") return Exit.succeed(outcome.revision)
-  if (outcome._tag !== "TooManyEntries" || change.action === "drop") return refusedOutcome(outcome, record)
-  const limit = outcome.limit === maxIndexes
-    ? `a store has at most ${maxIndexes} indexes`
-    : `at most ${outcome.limit} indexes cover one key, also through nested prefixes`
-  return Exit.fail(invalid(
-    `${describeIndex(change)} cannot be declared, because ${limit}. \`distkv indexes\` lists them, and --drop ` +
-      "removes one that is no longer used"
-  ))
+const finishUpgrade = "finish the upgrade of the cluster, with `distkv upgrade --finish`"
+
+const toCommand = ({ state }: RaftNode, change: Change, owner: string | null): Checked<Command> => {
+  if (change.action === "drop") return { _tag: "DropIndex", id: change.id, prefix: change.prefix }
+  const command = { _tag: "DeclareIndex", spec: toSpec(change), most: chooseStep(state.parts.turnWork) } as const
+  if (extendsIndexes(state.machine.membership)) return owner === null ? command : { ...command, owner }
+  return isExtended(change)
+    ? invalid(`${describeIndex(change)} cannot be declared yet. For defaults and nulls, ${finishUpgrade}`)
+    : command
+}
+
+const explainLimit = (spec: IndexSpec, limit: number, membership: Membership, owner: string | null): InvalidRequest => {
+  const isFinished = extendsIndexes(membership)
+  const reason = limit <= findIndexLimits(membership).perKey
+    ? `at most ${limit} indexes cover one key, also through nested prefixes`
+    : `a store has at most ${limit} indexes` +
+      (owner !== null && isFinished ? ", and a credential gets no more once it has declared as many as are free" : "")
+  return invalid(
+    `${describeIndex(spec)} cannot be declared, because ${reason}. \`distkv indexes\` lists them, and --drop ` +
+      `removes one that is no longer used${isFinished ? "" : `. For higher limits, ${finishUpgrade}`}`
+  )
 }
 
 export const serveIndexRequest = Effect.fnUntraced(function*(
   node: RaftNode,
   calls: Calls,
-  request: IndexRequest,
-  timeout: number,
-  place: Place | null
+  { owner, place, request, timeout }: Asked
 ): Effect.fn.Return<TxnResult, WriteError> {
   const { machine, parts: { clock } } = node.state
   const deadline = clock() + timeout
@@ -55,7 +76,15 @@ export const serveIndexRequest = Effect.fnUntraced(function*(
       return Exit.succeed({ succeeded: true as const, revision: machine.revision, responses: [], indexes })
     })
   if (request.action === "inspect") return yield* inspect({ consistency: "linearizable", minRevision: 0 as Revision })
-  const minRevision = yield* calls.write(toCommand(node, request), left(), toRevision(request), place)
+  // The upgrade may have been finished at another node just now.
+  if (request.action === "declare" && !extendsIndexes(machine.membership)) yield* calls.applied(left())
+  const toRevision = (outcome: Outcome, record: Uint8Array): Exit.Exit<Revision, WriteError> =>
+    outcome._tag === "Done"
+      ? Exit.succeed(outcome.revision)
+      : outcome._tag === "TooManyEntries" && request.action === "declare"
+      ? Exit.fail(explainLimit(request, outcome.limit, machine.membership, owner))
+      : refusedOutcome(outcome, record)
+  const minRevision = yield* calls.write(toCommand(node, request, owner), left(), toRevision, place)
   return yield* Effect.mapError(
     inspect({ consistency: "stale", minRevision }),
     ({ message }) => new OutcomeUnknown({ message: `the index was changed, but its state cannot be read: ${message}` })

@@ -288,7 +288,7 @@ const completeGrant = (node: RaftNode, command: Checked<Command>, owner: string 
     : { ...command, grant: { ...command.grant, owner } }
 }
 
-/** With an `owner`, a lease that the txn grants belongs to that credential. */
+/** With an `owner`, a lease that the txn grants, or an index that it declares, belongs to that credential. */
 export const makeDirectTxn =
   (node: RaftNode, calls: Calls, valueBytes: number, owner: string | null = null): DirectCalls["txn"] =>
   (given, options, resume) => {
@@ -299,7 +299,7 @@ export const makeDirectTxn =
     const place = placeOf(options)
     if (place instanceof InvalidRequest) return resume(Exit.fail(place))
     const request = findIndexRequest(given)
-    if (request !== undefined) return resume(serveIndexRequest(node, calls, request, timeout, place))
+    if (request !== undefined) return resume(serveIndexRequest(node, calls, { request, timeout, place, owner }))
     new TxnCall(node, calls, command, place, timeout).begin(resume)
   }
 

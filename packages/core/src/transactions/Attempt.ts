@@ -5,7 +5,6 @@
  */
 import { Effect, Exit } from "effect"
 import type { ReplacedValue } from "../collections/Codec.ts"
-import type { Keyspace } from "../collections/Keyspace.ts"
 import type { DeleteOptions, ListResult } from "../DistKv.ts"
 import { type Compacted, CompareFailed, InvalidRequest, type ReadError } from "../DistKvError.ts"
 import { capture } from "../domain/calls/Capture.ts"
@@ -17,6 +16,7 @@ import { isIncrement } from "../domain/Txn.ts"
 import { checkOptions, refuse } from "../recipes/Arguments.ts"
 import { attachNames, checkSetAttachment } from "../requests/AttachChecks.ts"
 import { type Checked, checkRevision, invalid, keyOf } from "../requests/Checks.ts"
+import { findPreconditions, type Precondition } from "../requests/order/Preconditions.ts"
 import { checkGuard, checkOperation } from "../requests/TxnChecks.ts"
 import { owned } from "../requests/Values.ts"
 import { checkValue } from "../requests/WriteChecks.ts"
@@ -54,8 +54,8 @@ export class Attempt {
   readonly guards: Array<Guard> = []
   /** The value that the function last got for each key, unless it has deleted the key since. */
   readonly shown: Map<string, ReplacedValue> = new Map()
-  /** The collections that it has written to. */
-  readonly collections: Set<Pick<Keyspace<unknown, never>, "indexes">> = new Set()
+  /** The indexes of the collections that it has written to. */
+  readonly preconditions: Set<Precondition> = new Set()
   /** True once the function has returned. The code that it has left running may still read and write. */
   hasReturned = false
   isOver = false
@@ -145,6 +145,7 @@ export class Attempt {
         return refuse("add takes only Op.set and Op.delete, without previous; use the calls of tx for anything else")
       }
     }
+    for (const precondition of findPreconditions(ops) ?? []) this.preconditions.add(precondition)
     return ops.reduce<Noted>((before, op) => Effect.flatMapEager(before, () => this.addOne(op)), Effect.void)
   }
 

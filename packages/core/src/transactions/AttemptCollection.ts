@@ -2,14 +2,21 @@
 import { Effect } from "effect"
 import type { CollectionEntry, CollectionListOptions, CollectionPage } from "../collections/CollectionCalls.ts"
 import type { DecodeFailed } from "../collections/DecodeFailed.ts"
-import type { Declaration } from "../collections/indexes/Declaration.ts"
 import type { IndexListOptions } from "../collections/indexes/IndexCalls.ts"
-import { takeOnly } from "../collections/indexes/IndexPages.ts"
-import { checkGetQuery, checkQuery, type GivenQuery, queryNames } from "../collections/indexes/IndexQuery.ts"
+import { refuseDuplicates } from "../collections/indexes/IndexPages.ts"
+import {
+  checkGetQuery,
+  checkQuery,
+  type GivenQuery,
+  type Lookup,
+  queryNames
+} from "../collections/indexes/IndexQuery.ts"
+import type { OwnIndex } from "../collections/indexes/IndexSet.ts"
+import { checkRecords } from "../collections/indexes/LookupChecks.ts"
 import { findKeyspace, type Keyspace } from "../collections/Keyspace.ts"
 import { checkRangeOptions, decodePage } from "../collections/Ranges.ts"
 import type { LeaseOption, ListResult } from "../DistKv.ts"
-import type { Compacted, ReadError } from "../DistKvError.ts"
+import { type Compacted, InvalidRequest, type ReadError } from "../DistKvError.ts"
 import { capture } from "../domain/calls/Capture.ts"
 import { type Checked, invalid } from "../requests/Checks.ts"
 import { isSameBytes } from "../requests/Values.ts"
@@ -18,6 +25,8 @@ import { lookUpWithin } from "./AttemptIndex.ts"
 import type { Encoded } from "./Write.ts"
 
 type Read<A> = Effect.Effect<A, ReadError | Compacted | DecodeFailed>
+
+type OnInvalid = CollectionListOptions["onInvalid"]
 
 export interface AttemptLookups<A> {
   readonly get: ((values: unknown) => Read<CollectionEntry<A> | null>) | null
@@ -70,27 +79,30 @@ export class AttemptCollection<A, In> {
     return Object.fromEntries(named)
   }
 
-  private makeLookups(declaration: Declaration): AttemptLookups<A> {
+  private makeLookups(index: OwnIndex): AttemptLookups<A> {
     const { attempt, keys } = this
-    const { spec } = declaration
-    const get = (values: unknown): Read<CollectionEntry<A> | null> =>
-      lookUpWithin(attempt, keys.indexes!, declaration, checkGetQuery(spec, values)).pipe(
-        Effect.tap((page) => takeOnly(spec, page)),
-        Effect.flatMap((page) => this.showPage(page, undefined)),
-        Effect.map(({ entries }) => entries[0] ?? null)
+    const { spec } = index
+    const lookUp = (lookup: Checked<Lookup>, onInvalid: OnInvalid, isGet: boolean): Read<CollectionPage<A>> =>
+      lookup instanceof InvalidRequest ? Effect.fail(lookup) : keys.indexes!.declare.pipe(
+        Effect.andThen(lookUpWithin(attempt, index, lookup)),
+        Effect.tap((page) => isGet ? refuseDuplicates(spec, page) : Effect.void),
+        Effect.flatMap((page) =>
+          Effect.tap(this.showPage(page, onInvalid), ({ entries }) => checkRecords(index, lookup, page, entries))
+        )
       )
+    const get = (values: unknown): Read<CollectionEntry<A> | null> =>
+      Effect.map(lookUp(checkGetQuery(spec, values), undefined, true), ({ entries }) => entries[0] ?? null)
     const list: AttemptLookups<A>["list"] = (given = {}) => {
       const options = capture(given)
-      return Effect.flatMapEager(checkRangeOptions(options, queryNames), () =>
-        Effect.flatMap(
-          lookUpWithin(attempt, keys.indexes!, declaration, checkQuery(spec, options)),
-          (page) => this.showPage(page, options.onInvalid)
-        ))
+      return Effect.flatMapEager(
+        checkRangeOptions(options, queryNames),
+        () => lookUp(checkQuery(spec, options), options.onInvalid, false)
+      )
     }
     return { get: spec.unique ? get : null, list }
   }
 
-  private showPage(page: ListResult, onInvalid: CollectionListOptions["onInvalid"]): Read<CollectionPage<A>> {
+  private showPage(page: ListResult, onInvalid: OnInvalid): Read<CollectionPage<A>> {
     const { keys } = this
     const stored = new Map(page.entries.map(({ key, value }) => [keys.toRelative(key), value]))
     return Effect.tap(
@@ -102,7 +114,7 @@ export class AttemptCollection<A, In> {
   /** A value for a key that the function has read counts as an update of what it got. */
   encode(key: string, value: In, options: LeaseOption | undefined): Encoded {
     const { attempt, keys } = this
-    attempt.collections.add(keys)
+    if (keys.indexes !== null) attempt.preconditions.add(keys.indexes)
     const replaced = attempt.shown.get(keys.toFull(key))
     return Effect.flatMapEager(keys.checkLease(options), () => keys.encode(key, value, replaced))
   }

@@ -4,6 +4,7 @@ import { type Compacted, CompareFailed, type InvalidRequest, OutcomeUnknown } fr
 import { maxWideTxnOperations } from "../domain/Command.ts"
 import { maxTxnEntries } from "../domain/Txn.ts"
 import { invalid } from "../requests/Checks.ts"
+import { passingOrder } from "../requests/order/CallOrder.ts"
 import { type Guards, Op, type Ops, type TxnResult } from "../Txn.ts"
 import type { Attempt } from "./Attempt.ts"
 import type { Deadline } from "./Deadline.ts"
@@ -39,13 +40,19 @@ export const prepareCommit = Effect.fnUntracedEager(function*(
 const explain = (error: TransactionError | Compacted): TransactionError =>
   error._tag === "Compacted" ? new OutcomeUnknown({ message: error.message }) : error
 
-/** The store repeats a txn wherever that is safe, so this is one call with all the time that is left. */
+/**
+ * The store repeats a txn wherever that is safe, so this is one call with all the time that is left. It does not wait for
+ * a `modify` of its keys, which may be waiting for this transaction's ticket.
+ */
 export const sendCommit = (
   kv: Store,
   { guards, ops }: Commit,
   deadline: Deadline
 ): Effect.Effect<TxnResult, TransactionError> =>
-  Effect.mapError(kv.txn<Guards, Ops, Ops>({ if: guards, then: ops }, { timeout: deadline.timeout() }), explain)
+  Effect.mapError(
+    passingOrder(kv.txn<Guards, Ops, Ops>({ if: guards, then: ops }, { timeout: deadline.timeout() })),
+    explain
+  )
 
 /** Fails if one of the caller's own guards does not hold. A failed txn does not tell which of its guards it was. */
 export const checkOwnGuards = (kv: Store, guards: Guards, deadline: Deadline): Effect.Effect<void, TransactionError> =>

@@ -8,6 +8,7 @@ import { Clock, Effect, Exit } from "effect"
 import type { CallOptions } from "../DistKv.ts"
 import { DeadlineExceeded, InvalidRequest } from "../DistKvError.ts"
 import { checkTimeout } from "../requests/Checks.ts"
+import { awaitPreconditions } from "../requests/order/Preconditions.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
 import { Attempt } from "./Attempt.ts"
 import { checkOwnGuards, prepareCommit, sendCommit } from "./Commit.ts"
@@ -48,9 +49,7 @@ const repeat = Effect.fnUntraced(function*<A, E, R>(
     if (Exit.isFailure(exit)) return yield* exit
     yield* attempt.checkLateWrites()
     if (attempt.writes.size + attempt.guards.length === 0) return exit.value
-    for (const { indexes } of attempt.collections) {
-      if (indexes !== null) yield* indexes.awaitWritable(deadline.timeout(), false)
-    }
+    if (attempt.preconditions.size > 0) yield* awaitPreconditions(attempt.preconditions, deadline.timeout())
     const commit = yield* prepareCommit(attempt)
     if ((yield* turn.awaitRivals(attempt, commit)) && attempt.reader.revision !== undefined) continue
     // A commit just before the deadline would end a series of clear conflicts with an unknown outcome.

@@ -1,10 +1,17 @@
 /** The keys of entries are stored, and replicas must agree on them. `npm run runtimes` checks the same examples. */
 import { assert, it } from "@effect/vitest"
+import type { Key } from "../../src/domain/Entry.ts"
+import { type IndexSpec, toIndexShape } from "../../src/domain/indexes/Definition.ts"
 import { findRecordStart, toIndexKeys } from "../../src/domain/indexes/IndexKeys.ts"
 import { findIndexed, toCopyKey, toCopyText, toEntryBase } from "../../src/domain/indexes/Layout.ts"
 import golden from "./goldenKeys.json" with { type: "json" }
 
 const base = ".distkv/index/3:😀//17/"
+
+const toShape = (prefix: string, on: ReadonlyArray<string>, rest: Partial<IndexSpec> = {}) => ({
+  ...toIndexShape({ prefix: prefix as Key, on: on as ReadonlyArray<Key>, unique: false, ...rest }, 17),
+  base
+})
 
 it("the keys of an index name its collection", () => {
   assert.strictEqual(toEntryBase("😀/", 17), base)
@@ -19,7 +26,7 @@ it("the keys of an index name its collection", () => {
 })
 
 it.each(golden)("the entry for $name", ({ entry, hex, on, value }) => {
-  const index = { prefix: "😀/", base, paths: on.map((path) => path.split(".")) }
+  const index = toShape("😀/", on)
   const [key] = toIndexKeys([index], "😀/k\0", hex === undefined ? Buffer.from(value) : Buffer.from(hex, "hex"))
   assert.strictEqual(key, entry === null ? null : `${base}${entry}k\0`)
   if (typeof key === "string") assert.strictEqual(key.slice(findRecordStart(base, on.length, key)), "k\0")
@@ -27,11 +34,11 @@ it.each(golden)("the entry for $name", ({ entry, hex, on, value }) => {
 
 it("a value of a million brackets is in no index", () => {
   const value = Buffer.from(`{"a":1,"b":${"[".repeat(500_000)}${"]".repeat(500_000)}}`)
-  assert.deepStrictEqual(toIndexKeys([{ prefix: "u/", base, paths: [["a"]] }], "u/k", value), [null])
+  assert.deepStrictEqual(toIndexKeys([toShape("u/", ["a"])], "u/k", value), [null])
 })
 
 it("a field that no key can hold is not escaped, and still differs from every other", () => {
-  const shape = { prefix: "u/", base, paths: [["a"]] }
+  const shape = toShape("u/", ["a"])
   const keys = ["\0".repeat(2000), "\0".repeat(2001), "\x010".repeat(2000)].map((a) =>
     toIndexKeys([shape], "u/k", Buffer.from(JSON.stringify({ a })))[0]!
   )

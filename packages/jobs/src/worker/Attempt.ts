@@ -15,7 +15,14 @@ import {
   type Op,
   txnCommand
 } from "@distkv/core/internal/contract"
-import { invalid, rejectPayload, runCodec, writeJson } from "@distkv/core/internal/jobs"
+import {
+  awaitPreconditions,
+  findPreconditions,
+  invalid,
+  rejectPayload,
+  runCodec,
+  writeJson
+} from "@distkv/core/internal/jobs"
 import { Cause, Deferred, Effect, Exit, type Fiber, Latch, Predicate, Random, Result } from "effect"
 import { describeCause } from "../Failure.ts"
 import type { Job } from "../JobQueueCalls.ts"
@@ -57,6 +64,9 @@ export const stopMs = 2000
 
 const encoder = new TextEncoder()
 const released: Effect.Effect<Ending> = Effect.succeed({ _tag: "Released" })
+
+/** A commit waits this long for its unique indexes, like a `set` with the longest timeout. */
+const indexWaitMs = 60_000
 
 const isShutdown = (error: unknown): boolean =>
   Predicate.isTagged(error, "Shutdown") || (Predicate.hasProperty(error, "code") && error.code === "Shutdown")
@@ -187,11 +197,15 @@ export class Attempt<A, R> implements Stopping {
     const onRefusal = (error: Error) => this.fail(error, `the store has refused the job's commit: ${error.message}`)
     const json = ttl === 0 ? undefined : Result.getOrUndefined(writeJson(exit.value))
     const keep = ttl === 0 ? undefined : { ttl, element: element.element, result: json && JSON.parse(json) }
-    return Effect.succeed({
-      _tag: "Completed",
-      element,
-      keep,
-      commit: ops.length === 0 ? undefined : { ops, onRefusal }
+    const commit = ops.length === 0 ? undefined : { ops, onRefusal }
+    const completed = Effect.succeed<Ending>({ _tag: "Completed", element, keep, commit })
+    // Within the txn that several jobs share, the wait for an index would hold up all of them.
+    const indexes = findPreconditions(ops)
+    return indexes === undefined ? completed : Effect.matchEffect(awaitPreconditions(indexes, indexWaitMs), {
+      onSuccess: () => completed,
+      // The commit itself outlasts an outage.
+      onFailure: (error) =>
+        error._tag === "InvalidRequest" || error._tag === "DeadlineExceeded" ? onRefusal(error) : completed
     })
   }
 

@@ -6,6 +6,7 @@ import type { IncrementOptions, IncrementResult } from "./Counters.ts"
 import type { CronOptions, CronRun, CronSchedule } from "./Cron.ts"
 import type { Dashboard, DashboardOptions, MetricsOptions } from "./Dashboard.ts"
 import type { IndexDefinitions, IndexTypes } from "./Indexes.ts"
+import type { AsJson, OrJson } from "./Json.ts"
 import type * as Keys from "./Keys.ts"
 import type { GrantOptions, HeldLease, Leases } from "./Leases.ts"
 import type { LiveMap, LiveOptions, LiveValue } from "./Live.ts"
@@ -231,11 +232,18 @@ export interface DistKv extends AsyncDisposable {
    * console.log((await users.get("ann"))?.name) // => Ann
    * ```
    */
-  readonly collection: <In = unknown, A = In, const Definitions extends IndexDefinitions<NoInfer<In>> = never>(
-    prefix: string,
-    schema?: StandardSchema<In, A>,
-    options?: CollectionOptions & { readonly indexes?: Definitions | undefined }
-  ) => Collection<A, In, IndexTypes<In, Definitions>>
+  readonly collection: {
+    <Value = unknown>(
+      prefix: string,
+      schema?: undefined,
+      options?: CollectionOptions & { readonly indexes?: undefined }
+    ): Collection<AsJson<Value>, OrJson<Value>>
+    <In = unknown, A = In, const Definitions extends IndexDefinitions<NoInfer<In>, NoInfer<A>> = never>(
+      prefix: string,
+      schema?: StandardSchema<In, A>,
+      options?: CollectionOptions & { readonly indexes?: Definitions | undefined }
+    ): Collection<A, In, IndexTypes<In, Definitions>>
+  }
   /**
    * A durable job queue, with payloads that the schema checks. Without a schema, any JSON is valid, and the options
    * may come second.
@@ -248,11 +256,18 @@ export interface DistKv extends AsyncDisposable {
    * console.log(to) // => ann@example.com
    * ```
    */
-  readonly queue: <In = unknown, A = In>(
-    name: string,
-    schemaOrOptions?: StandardSchema<In, A> | QueueOptions,
-    options?: QueueOptions
-  ) => Queue<A, In>
+  readonly queue: {
+    <Value = unknown>(
+      name: string,
+      options?: QueueOptions & { readonly "~standard"?: undefined },
+      optionsAfterNoSchema?: QueueOptions
+    ): Queue<AsJson<Value>, OrJson<Value>>
+    <In = unknown, A = In>(
+      name: string,
+      schemaOrOptions?: StandardSchema<In, A> | QueueOptions,
+      options?: QueueOptions
+    ): Queue<A, In>
+  }
   /**
    * Runs the handler on a cron schedule, in one of the processes that declare the same name. It returns
    * at once, and throws if the pattern, the zone or an option is invalid.

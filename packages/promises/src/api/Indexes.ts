@@ -28,22 +28,66 @@ type FieldAt<Stored, Path> = unknown extends Stored ? unknown
     : never
   : never
 
-type LookupValues<Stored, Paths> = { readonly [Place in keyof Paths]: LookupValue<FieldAt<Stored, Paths[Place]>> }
+/** True, or in a union with it, if the type lets the field or an object on its path be `Empty`. */
+type MayBe<Empty, Type, Path> = unknown extends Type ? false
+  : Type extends Empty ? true
+  : Path extends keyof Type ? unknown extends Type[Path] ? false : [Type[Path] & Empty] extends [never] ? false : true
+  : Path extends `${infer Name extends keyof Type & string}.${infer Rest}` ? MayBe<Empty, Type[Name], Rest>
+  : false
 
-/** The indexes of a collection, by names that are local to the code. `Stored` is the type of what is stored. */
-export interface IndexDefinitions<Stored = unknown> {
-  readonly [name: string]: {
-    /** One to four fields, by their paths in the stored JSON, such as `"owner.id"`. */
-    readonly on: ReadonlyArray<FieldPath<Stored>>
-    /** Refuse a write that gives a second record the same values. Default: false. */
-    readonly unique?: boolean | undefined
-  }
+type WithDefault<Stored, Path> = {
+  readonly path: Path
+  /** The value of a record that lacks the field. State the schema's default here. */
+  readonly default: Extract<LookupValue<FieldAt<Stored, Path>>, Scalar>
+}
+
+type Field<Stored, Path = FieldPath<Stored>> = Path extends unknown ? Path | WithDefault<Stored, Path> : never
+
+/** A field that has a value in every record. */
+type FullField<Stored, Read, Path = FieldPath<Stored>> = Path extends unknown
+  ? true extends MayBe<null, Stored, Path> | MayBe<null, Read, Path> ? never
+  : (true extends MayBe<undefined, Read, Path> ? never : Path) | WithDefault<Stored, Path>
+  : never
+
+type LookupValues<Stored, Fields, Null> = {
+  readonly [Place in keyof Fields]:
+    | LookupValue<FieldAt<Stored, Fields[Place] extends { readonly path: infer Path } ? Path : Fields[Place]>>
+    | (Place extends "0" ? never : Null)
+}
+
+/**
+ * The indexes of a collection, by names that are local to the code. `Stored` is the type of what is stored, and `Read`
+ * that of what is read.
+ */
+export interface IndexDefinitions<Stored = unknown, Read = Stored> {
+  readonly [name: string]:
+    & {
+      /**
+       * One to four fields, by their paths in the stored JSON, such as `"owner.id"`, or with the value of a record that
+       * lacks one: `{ path: "plan", default: "free" }`.
+       */
+      readonly on: ReadonlyArray<Field<Stored>>
+      /** Refuse a write that gives a second record the same values. Default: false. */
+      readonly unique?: boolean | undefined
+      /**
+       * Whether a record whose later field is null or missing is left out, or listed before the others. Without this
+       * option, such a record is refused.
+       */
+      readonly nulls?: "omit" | "first" | undefined
+    }
+    & (
+      | { readonly nulls: "omit" | "first" }
+      | { readonly on: readonly [unknown, ...ReadonlyArray<FullField<Stored, Read>>] }
+      | { readonly on: ReadonlyArray<FullField<Stored, Read>> }
+    )
 }
 
 /** For each index of a collection: the types of its values, and whether it is unique. */
 export type IndexTypes<Stored, Definitions> = [Definitions] extends [never] ? unknown : {
   readonly [Name in keyof Definitions]: {
-    readonly values: Definitions[Name] extends { readonly on: infer Paths } ? LookupValues<Stored, Paths> : never
+    readonly values: Definitions[Name] extends { readonly on: infer Fields }
+      ? LookupValues<Stored, Fields, Definitions[Name] extends { readonly nulls: "first" } ? null : never>
+      : never
     readonly unique: Definitions[Name] extends { readonly unique: true } ? true : false
   }
 }
@@ -54,7 +98,7 @@ type ValuesOf<Type> = Type extends { readonly values: infer Values } ? Values : 
 export type IndexRange<Values, Before extends ReadonlyArray<unknown> = readonly []> = Values extends
   readonly [infer Next, ...infer Rest] ?
     | (Before extends readonly [] ? { readonly prefix?: Before | undefined } : { readonly prefix: Before })
-      & { readonly from?: Next | undefined; readonly to?: Next | undefined }
+      & { readonly from?: Exclude<Next, null> | undefined; readonly to?: Exclude<Next, null> | undefined }
     | IndexRange<Rest, readonly [...Before, Next]>
   : Values extends readonly [] ? { readonly prefix: Before; readonly from?: undefined; readonly to?: undefined }
   : Values extends ReadonlyArray<infer Any>
@@ -67,6 +111,8 @@ export interface IndexListOptions extends Pick<CollectionEntriesOptions, "revers
   readonly after?: string | undefined
   /** The maximum number of records. Default and maximum: 1,000. A page of large records ends earlier. */
   readonly limit?: number | undefined
+  /** Pass false to list by a field that is stored as text and has another order, such as a bigint. Default: true. */
+  readonly ordered?: boolean | undefined
 }
 
 /** An index of a collection. Lookups wait within their timeout until it is ready. */

@@ -1,5 +1,6 @@
 /** The twins of the calls for keys. */
 import {
+  CallOrder,
   capture,
   type Entry,
   findSums,
@@ -71,12 +72,29 @@ type Writes = Pick<
   "set" | "setMany" | "delete" | "deleteRange" | "modify" | "increment" | "txn" | "openSession" | "outcome" | "compact"
 >
 
-export const makeWrites = (kv: Service, runner: Runner, direct: Direct | null): Writes => ({
+export const makeWrites = (
+  kv: Service,
+  runner: Runner,
+  direct: Direct | null,
+  order: CallOrder = CallOrder.of(kv)
+): Writes => ({
   set: async (key, value, options) => {
-    const exit: Exit.Exit<SetResult, Failure> = direct !== null
-      ? await runner.submit("write", options, (rest, done) => direct.set(key, value, rest, done))
-      : await runner.run("write", options, (rest) => kv.set(key, value, rest))
-    return withPrevious(unwrap(exit))
+    // A sum that waits may be the write that this one has to follow.
+    runner.flushSums?.()
+    if (direct === null || !order.letsPass(key)) {
+      return withPrevious(await runner.call("write", options, (rest) => kv.set(key, value, rest)))
+    }
+    order.writing.begin(key)
+    try {
+      const exit: Exit.Exit<SetResult, Failure> = await runner.submit(
+        "write",
+        options,
+        (rest, done) => direct.set(key, value, rest, done)
+      )
+      return withPrevious(unwrap(exit))
+    } finally {
+      order.writing.end(key)
+    }
   },
   setMany: (entries, options) => runner.call("write", options, (rest) => kv.setMany(entries, rest)),
   delete: async (key, options) =>

@@ -92,13 +92,18 @@ class NormalForm {
     this.outputTree = toTree(output)
   }
 
-  /** The given fields that read as something else that JSON can hold. A part with further fields has derived ones. */
+  /**
+   * The given fields that read as something else that JSON can hold, or as a bigint, which is stored as its numeral. A
+   * part with further fields has derived ones.
+   */
   listConverted(): ReadonlyArray<Difference> {
     return compare(this.tree, this.outputTree).filter(({ from, path, to }) =>
-      from !== undefined && to !== undefined && (path.length > 0 || typeof from === typeof to) &&
-      describeJsonLoss(to) === undefined && !hasInstance(readOwn(this.output, path)) &&
-      isSame(toTree(readOwn(this.output, path)), to) && !addsNames(from, to)
-    )
+      typeof to === "bigint" ?
+        from !== undefined && from !== String(to) :
+        from !== undefined && to !== undefined && (path.length > 0 || typeof from === typeof to) &&
+        describeJsonLoss(to) === undefined && !hasInstance(readOwn(this.output, path)) &&
+        isSame(toTree(readOwn(this.output, path)), to) && !addsNames(from, to)
+    ).map((one) => typeof one.to === "bigint" ? { ...one, to: String(one.to) } : one)
   }
 
   /** The given fields that the output lacks. */

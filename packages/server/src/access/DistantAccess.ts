@@ -72,7 +72,7 @@ const makeOwner = (ask: AskNode, owner: string): Owner => {
     checkLeases: ((leases, options) => checkWrite(options, leases)) as Owner["checkLeases"],
     hasSession: () => false,
     openSession: call("openSession"),
-    grantingTxn: () => Effect.fail(new InvalidRequest({ message: "this server cannot grant a lease in a txn" })),
+    owningTxn: () => Effect.fail(new InvalidRequest({ message: "this server cannot grant a lease in a txn" })),
     noteFailure: (error) => {
       if (error._tag !== "OutcomeUnknown") return
       const { _tag, sequence, session } = error

@@ -9,6 +9,9 @@
  * | dropped after this process has seen it | fail | proceed |
  * | beyond the caller's rights | fail | proceed |
  *
+ * A restore makes a new cluster, which may lack the index. No write would tell, so writes trust only a recent answer.
+ * If the index is gone and the cluster has another id, it is unknown again.
+ *
  * Invariant: calls that have waited continue in the order in which they came, before any later one.
  */
 import { Clock, Duration, Effect, Exit, Result } from "effect"
@@ -26,6 +29,7 @@ import { identifyStore } from "../../requests/StoreIdentity.ts"
 import { warnSparingly } from "../../requests/Warnings.ts"
 import { findTimeSkips } from "../../TimeSkips.ts"
 import type { Txn } from "../../Txn.ts"
+import { type IndexSource, OlderRecords } from "./OlderRecords.ts"
 
 type Store = DistKv["Service"]
 
@@ -40,6 +44,10 @@ type Waiter = (exit: Exit.Exit<ReadyIndex, ReadError>) => void
 const pollMs = { shortest: 10, longest: 250 }
 /** After a failure, calls that do not wait for the index begin another declaration only this much later. */
 const backgroundPauseMs = 5000
+/** Nor do they spend more than this share of the time on declarations that fail after reading the collection. */
+const backgroundShare = 0.05
+/** A restore takes longer than this. Writes ask again in the background after half of it, and then need not wait. */
+const trustMs = 2000
 
 /** Lookups have no errors of writes. A declaration that has failed can be repeated, whatever its outcome. */
 const toReadError = (spec: IndexSpec, error: ServiceError): ReadError => {
@@ -57,10 +65,11 @@ const stores = new WeakMap<object, Map<string, Declaration>>()
 export class Declaration {
   readonly spec: IndexSpec
   ready: ReadyIndex | null = null
-  /** True once writes no longer wait. */
-  isWritable = false
-  /** How many writes of each key wait, in any collection with this index. */
-  readonly waitingWrites: Map<string, number> = new Map()
+  /** When the store has last told that it is ready; infinite once writes do not wait for it at all. */
+  private confirmedAt = Number.NEGATIVE_INFINITY
+  /** The cluster that has told `status`. */
+  private clusterId: string | null = null
+  private readonly olderRecords = new OlderRecords()
   /** The last state that the store has told. Once there is one, a missing index has been dropped. */
   private status: IndexStatus | null = null
   /** Why the last request has failed, if it has. */
@@ -80,15 +89,27 @@ export class Declaration {
   }
 
   get isDeclared(): boolean {
-    return this.status !== null || this.isWritable
+    return this.status !== null || this.isUnused
   }
 
-  declareInBackground(kv: Store): Effect.Effect<void> {
-    return Effect.flatMap(now, (at) => this.isDeclared || at < this.nextBackgroundAt ? Effect.void : this.start(kv))
+  /** True if it was dropped, or is beyond the caller's rights. */
+  get isUnused(): boolean {
+    return this.confirmedAt === Infinity
+  }
+
+  isWritable(at: number): boolean {
+    return at - this.confirmedAt < trustMs
+  }
+
+  /** True if a call at this time should ask the store, even if it does not wait for the answer. */
+  isDue(at: number, isWrite: boolean): boolean {
+    if (this.isRunning) return false
+    const isAging = isWrite && this.spec.unique && at - this.confirmedAt >= trustMs / 2
+    return this.isDeclared ? isAging && this.failure === null : at >= this.nextBackgroundAt
   }
 
   /** Asks the store, and waits until the index is ready there. */
-  awaitReady(kv: Store, timeoutMs: number): Effect.Effect<ReadyIndex, ReadError> {
+  awaitReady(source: IndexSource, timeoutMs: number): Effect.Effect<ReadyIndex, ReadError> {
     return Effect.withFiber((fiber) => {
       const deadline = monotonicMs(fiber.getRef(Clock.Clock)) + timeoutMs
       let [result, resume]: [Exit.Exit<ReadyIndex, ReadError> | null, Waiter | null] = [null, null]
@@ -104,7 +125,7 @@ export class Declaration {
       )
       return Effect.acquireUseRelease(
         Effect.flatMap(Effect.sync(() => this.waiters.add(waiter)), () => Effect.forkDetach(timer)),
-        () => Effect.andThen(this.start(kv), wait),
+        () => Effect.andThen(this.start(source), wait),
         (timing) =>
           Effect.sync(() => {
             this.waiters.delete(waiter)
@@ -114,11 +135,12 @@ export class Declaration {
     })
   }
 
-  private start(kv: Store): Effect.Effect<void> {
-    return Effect.uninterruptible(Effect.suspend(() => {
+  /** Asks the store in the background. */
+  start(source: IndexSource): Effect.Effect<void> {
+    return Effect.uninterruptible(Effect.flatMap(now, (began) => {
       if (this.isRunning) return Effect.void
       this.isRunning = true
-      const run = Effect.flatMap(Effect.exit(this.follow(kv)), (exit) => this.end(kv, exit))
+      const run = Effect.flatMap(Effect.exit(this.follow(source)), (exit) => this.end(source, exit, began))
       const detached = Effect.withTracerEnabled(outsideOfRun(() => Effect.interruptible(run)), false)
       return Effect.asVoid(Effect.forkDetach(detached))
     }))
@@ -127,10 +149,11 @@ export class Declaration {
   /** Declares the index, and follows its state while calls wait. Returns null if it is not ready by then. */
   private readonly follow = Effect.fnUntraced({ self: this }, function*(
     this: Declaration,
-    kv: Store
+    source: IndexSource
   ): Effect.fn.Return<ReadyIndex | null, ServiceError> {
+    const { kv } = source
     for (let pauseMs = pollMs.shortest;; pauseMs = Math.min(2 * pauseMs, pollMs.longest)) {
-      const asked = yield* Effect.result(this.ask(kv))
+      const asked = yield* Effect.result(this.ask(source))
       this.failure = Result.isFailure(asked) ? asked.failure : null
       if (Result.isSuccess(asked) && asked.success !== null) return asked.success
       if (this.failure !== null && !isTransient(this.failure)) return yield* this.failure
@@ -141,19 +164,30 @@ export class Declaration {
 
   private readonly ask = Effect.fnUntraced({ self: this }, function*(
     this: Declaration,
-    kv: Store
+    source: IndexSource
   ): Effect.fn.Return<ReadyIndex | null, ServiceError> {
-    const { spec } = this
+    const { kv, spec } = source
+    const readCluster = Effect.map(kv.status, ({ clusterId }) => clusterId)
     let [status, revision] = yield* this.request(kv, { action: "inspect", prefix: spec.prefix })
+    if (status?.state !== "ready") {
+      this.ready = null
+      if (!this.isUnused) this.confirmedAt = Number.NEGATIVE_INFINITY
+    }
+    if (this.status !== null && status?.id !== this.status.id && (yield* readCluster) !== this.clusterId) {
+      this.status = null
+      this.confirmedAt = Number.NEGATIVE_INFINITY
+    }
     if (status === undefined && this.status === null) {
+      yield* this.olderRecords.check(source)
       ;[status, revision] = yield* this.request(kv, { action: "declare", ...spec })
     }
     if (status === undefined || status.state === "dropping") {
       // An earlier index with this definition has to go first.
       if (this.status === null) return null
-      this.isWritable = true
+      this.confirmedAt = Infinity
       return yield* invalid(`${describeIndex(spec)} has been dropped; to declare it again, restart this process`)
     }
+    if (status.id !== this.status?.id) this.clusterId = yield* readCluster
     this.status = status
     return status.state === "ready" ? { id: status.id, revision } : null
   })
@@ -170,18 +204,23 @@ export class Declaration {
     })
   }
 
-  private end(kv: Store, exit: Exit.Exit<ReadyIndex | null, ServiceError>): Effect.Effect<void> {
-    return Effect.clockWith((clock) => {
+  private end(
+    source: IndexSource,
+    exit: Exit.Exit<ReadyIndex | null, ServiceError>,
+    began: number
+  ): Effect.Effect<void> {
+    return Effect.flatMap(now, (at) => {
       const { spec, waiters } = this
+      const { kv } = source
       const result = Exit.mapError(exit, (failure) => toReadError(spec, failure)) as Exit.Exit<ReadyIndex, ReadError>
       const error = Result.getOrUndefined(Exit.findError(result))
       const isForbidden = error instanceof InvalidRequest && error.denied === "Forbidden"
-      const warns = error !== undefined && (isForbidden ? !this.isWritable : waiters.size === 0)
+      const warns = error !== undefined && !this.isDeclared && (isForbidden || waiters.size === 0)
       this.isRunning = false
-      if (Exit.isSuccess(exit) && exit.value === null && waiters.size > 0) return this.start(kv)
-      this.nextBackgroundAt = monotonicMs(clock) + backgroundPauseMs
-      this.ready = Exit.isSuccess(exit) ? exit.value : null
-      this.isWritable ||= isForbidden || this.ready !== null
+      if (Exit.isSuccess(exit) && exit.value === null && waiters.size > 0) return this.start(source)
+      this.nextBackgroundAt = at + Math.max(backgroundPauseMs, (at - began) / backgroundShare)
+      if (isForbidden) this.confirmedAt = Infinity
+      else if (Exit.isSuccess(exit) && exit.value !== null) [this.ready, this.confirmedAt] = [exit.value, at]
       for (const waiter of Array.from(waiters)) waiter(result)
       return warns
         ? warnSparingly(kv, "index", `this process has not declared ${describeIndex(spec)}: ${error.message}`)
@@ -190,9 +229,11 @@ export class Declaration {
   }
 
   private explainWait(): ReadError {
-    const { failure, spec, status } = this
-    if (failure?._tag === "NoLeader") return failure
-    const reason = status?.state === "filling"
+    const { failure, olderRecords: { passed }, spec, status } = this
+    if (failure?._tag === "NoLeader" || (failure?._tag === "Overloaded" && this.ready !== null)) return failure
+    const reason = passed !== null
+      ? `this process has checked ${passed} of the older records so far. Await its ready() first`
+      : status?.state === "filling"
       ? `the store has indexed ${status.filled} of the older records so far. Await its ready() first`
       : failure?.message ?? "the store has not answered, or is still dropping an earlier one"
     return new DeadlineExceeded({ message: `${describeIndex(spec)} was not ready within the timeout: ${reason}` })

@@ -72,16 +72,16 @@ export const readPage = Effect.fnUntraced(function*(
   const entries = records.filter((record) => record !== null)
   if (entries.length < records.length) return yield* Effect.die(new Error(`${describeIndex(spec)} has a stray entry`))
   const more = page.more || entries.length < keys.length
-  const next = more ? toCursor(page.entries[entries.length - 1]!.key.slice(base.length)) : undefined
+  const next = more ? toCursor(spec, page.entries[entries.length - 1]!.key.slice(base.length)) : undefined
   return { ...page, entries, more, ...next !== undefined && { next } }
 })
 
-/** The only record in the page of a `get`, or null. */
-export const takeOnly = (
+/** Fails if the page of a `get` has several records. */
+export const refuseDuplicates = (
   spec: IndexSpec,
   { entries, more }: RecordPage
-): Effect.Effect<Entry | null, InvalidRequest> => {
-  if (entries.length <= 1 && !more) return Effect.succeed(entries[0] ?? null)
+): Effect.Effect<void, InvalidRequest> => {
+  if (entries.length <= 1 && !more) return Effect.void
   const names = entries.map(({ key }) => JSON.stringify(key)).join(", ") + (more ? " and more" : "")
   const message = `records from before ${describeIndex(spec)} share this value: ${names}. Change or delete all ` +
     "but one; list returns them all"

@@ -1,13 +1,15 @@
 /** Checks the arguments of a lookup, and turns them into bounds within the entries of its index. */
-import { Predicate, Result } from "effect"
+import { Hash, Predicate, Result } from "effect"
 import { Base64Url } from "effect/encoding"
 import { InvalidRequest } from "../../DistKvError.ts"
 import { maxWideTxnOperations } from "../../domain/Command.ts"
 import { isKey } from "../../domain/Entry.ts"
 import type { IndexSpec } from "../../domain/indexes/Definition.ts"
-import { decodeExactly, encodeValue, isIndexValue } from "../../domain/indexes/IndexKeys.ts"
+import { decodeExactly, encodeValue, type IndexValue, isIndexValue } from "../../domain/indexes/IndexKeys.ts"
+import { toCopyKey } from "../../domain/indexes/Layout.ts"
 import { keysWith } from "../../domain/KeyInterval.ts"
 import { type Checked, invalid } from "../../requests/Checks.ts"
+import { spellBound, spellValue, Time, toTime } from "./Times.ts"
 
 /** The options of `list` that select records. Callers without types may pass anything. */
 export interface GivenQuery {
@@ -17,9 +19,32 @@ export interface GivenQuery {
   readonly after?: unknown
   readonly limit?: number | undefined
   readonly reverse?: boolean | undefined
+  readonly ordered?: unknown
 }
 
-export const queryNames: ReadonlyArray<string> = ["prefix", "from", "to", "after", "limit", "reverse", "onInvalid"]
+export const queryNames: ReadonlyArray<string> = [
+  "prefix",
+  "from",
+  "to",
+  "after",
+  "limit",
+  "reverse",
+  "ordered",
+  "onInvalid"
+]
+
+export type Sought = IndexValue | Time
+
+/** A lookup whose arguments are valid. */
+export interface Lookup {
+  readonly prefix: ReadonlyArray<Sought | null>
+  readonly from?: Sought | undefined
+  readonly to?: Sought | undefined
+  readonly after: string | null
+  readonly limit: number
+  readonly reverse: boolean | undefined
+  readonly isOrdered: boolean
+}
 
 /** Its texts lack the base of the entries, which depends on the index's id. */
 export interface IndexQuery {
@@ -33,64 +58,93 @@ export interface IndexQuery {
 
 const maxPage = maxWideTxnOperations
 
-/** A `Date` stands for its JSON. */
-const encodeGiven = (name: string, given: unknown): Checked<string> => {
-  const value: unknown = Predicate.hasProperty(given, "toJSON") && Predicate.isFunction(given.toJSON)
-    ? given.toJSON()
-    : given
-  return isIndexValue(value)
-    ? encodeValue(value)
-    : invalid(`${name} must be a string, a finite number, a boolean or a valid Date; other values are in no index`)
+/** An object stands for its JSON. */
+const checkSought = (name: string, given: unknown): Checked<Sought> => {
+  const isObject = Predicate.hasProperty(given, "toJSON") && Predicate.isFunction(given.toJSON)
+  const value: unknown = isObject ? (given as { toJSON(): unknown }).toJSON() : given
+  const time = isObject ? toTime(value) : null
+  if (time !== null) return time
+  return isIndexValue(value) && !(isObject && /^[+-]\d{6}-/.test(String(value))) ? value : invalid(
+    `${name} must be a string, a finite number, a boolean or a valid Date of the years 0 to 9999; other values are in ` +
+      "no index"
+  )
 }
 
-const encodeAll = (name: string, values: ReadonlyArray<unknown>): Checked<string> => {
-  const encoded = Array.from(values, (value, place) => encodeGiven(`${name}[${place}]`, value))
-  return encoded.find((one) => one instanceof InvalidRequest) ?? encoded.join("")
+/** From `firstNull` on, null selects the records without a value. */
+const checkValues = (name: string, given: ReadonlyArray<unknown>, firstNull: number): Checked<Lookup["prefix"]> => {
+  const values = Array.from(
+    given,
+    (one, at) => one === null && at >= firstNull ? null : checkSought(`${name}[${at}]`, one)
+  )
+  return values.find((one) => one instanceof InvalidRequest) ?? values as Lookup["prefix"]
 }
 
-/** `position` is the key of an entry without its base. */
-export const toCursor = (position: string): string => Base64Url.encode(position)
+/** `position` is the key of an entry without its base. The suffix tells the index. */
+export const toCursor = (spec: IndexSpec, position: string): string =>
+  `${Base64Url.encode(position)}.${(Hash.string(toCopyKey(spec)) >>> 0).toString(36)}`
 
-const readCursor = (cursor: unknown): Checked<string | null> => {
+const readCursor = (spec: IndexSpec, cursor: unknown): Checked<string | null> => {
   if (cursor === undefined) return null
-  const bytes = typeof cursor === "string" ? Result.getOrNull(Base64Url.decode(cursor)) : null
+  const bytes = typeof cursor === "string" ? Result.getOrNull(Base64Url.decode(cursor.split(".", 1)[0]!)) : null
   const position = bytes === null ? null : decodeExactly(bytes)
-  return position?.includes("\0") === true && toCursor(position) === cursor
+  return position?.includes("\0") === true && toCursor(spec, position) === cursor
     ? position
     : invalid("after must be the next of an earlier page of this index")
 }
 
-export const checkQuery = ({ on }: IndexSpec, given: GivenQuery): Checked<IndexQuery> => {
-  const { limit = maxPage, prefix: values = [], reverse } = given
+export const checkQuery = (spec: IndexSpec, given: GivenQuery): Checked<Lookup> => {
+  const { nulls, on } = spec
+  const { limit = maxPage, ordered = true, prefix: values = [], reverse } = given
   if (!Number.isInteger(limit) || limit < 1 || limit > maxPage) {
     return invalid(`limit must be a whole number from 1 to ${maxPage}`)
   }
+  if (typeof ordered !== "boolean") return invalid("ordered must be true or false")
   if (!Array.isArray(values) || values.length > on.length) {
     return invalid(`prefix must be an array with values for the first fields of ${JSON.stringify(on)}`)
   }
   if (values.length === on.length && (given.from !== undefined || given.to !== undefined)) {
     return invalid("from and to bound the field after those of prefix, but the index has no further one")
   }
-  const prefix = encodeAll("prefix", values)
+  const prefix = checkValues("prefix", values, nulls === "first" ? 1 : Infinity)
   if (prefix instanceof InvalidRequest) return prefix
-  const from = given.from === undefined ? "" : encodeGiven("from", given.from)
+  const from = given.from === undefined ? undefined : checkSought("from", given.from)
   if (from instanceof InvalidRequest) return from
-  const to = given.to === undefined ? null : encodeGiven("to", given.to)
+  const to = given.to === undefined ? undefined : checkSought("to", given.to)
   if (to instanceof InvalidRequest) return to
-  const after = readCursor(given.after)
-  return after instanceof InvalidRequest ? after : { prefix, from, to, after, limit, reverse }
+  const after = readCursor(spec, given.after)
+  return after instanceof InvalidRequest ? after : { prefix, from, to, after, limit, reverse, isOrdered: ordered }
 }
 
 /** A `get` reads a few records, so that its error can name those that share the values. */
 const namedDuplicates = 5
 
-export const checkGetQuery = ({ on }: IndexSpec, values: unknown): Checked<IndexQuery> => {
+export const checkGetQuery = ({ on }: IndexSpec, values: unknown): Checked<Lookup> => {
   if (!Array.isArray(values) || values.length !== on.length) {
     return invalid(`get needs an array with one value for each field of ${JSON.stringify(on)}`)
   }
-  const prefix = encodeAll("values", values)
+  const prefix = checkValues("values", values, Infinity)
   if (prefix instanceof InvalidRequest) return prefix
-  return { prefix, from: "", to: null, after: null, limit: namedDuplicates, reverse: false }
+  return { prefix, after: null, limit: namedDuplicates, reverse: false, isOrdered: false }
+}
+
+/** Sorts after null, and before every value. */
+const firstValue = encodeValue(false)
+
+/** `samples` has a stored time for each field whose form is known. A bound leaves out the records without a value. */
+export const toIndexQuery = (lookup: Lookup, samples: ReadonlyArray<string | null> = []): IndexQuery => {
+  const { after, from, limit, prefix, reverse, to } = lookup
+  const encodeBound = (bound: Sought): string =>
+    encodeValue(bound instanceof Time ? spellBound(bound, samples[prefix.length] ?? null) : bound)
+  return {
+    prefix: prefix.map((one, at) => encodeValue(one instanceof Time ? spellValue(one, samples[at] ?? null) : one)).join(
+      ""
+    ),
+    from: from !== undefined ? encodeBound(from) : to === undefined ? "" : firstValue,
+    to: to === undefined ? null : encodeBound(to),
+    after,
+    limit,
+    reverse
+  }
 }
 
 export interface EntryRange {

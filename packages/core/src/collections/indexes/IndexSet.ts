@@ -1,159 +1,100 @@
-/** The indexes of one collection: the check of their definitions, and what they demand of its writes. */
+/** The indexes of one collection, and what they demand of its writes. */
 import { Effect, Exit } from "effect"
-import type { CallOptions, DistKv } from "../../DistKv.ts"
+import type { DistKv } from "../../DistKv.ts"
 import { InvalidRequest, type ReadError } from "../../DistKvError.ts"
-import { capture, findUnknownName } from "../../domain/calls/Capture.ts"
-import type { Key } from "../../domain/Entry.ts"
-import { findSpecFlaw, type IndexSpec, maxIndexesPerKey } from "../../domain/indexes/Definition.ts"
-import {
-  type IndexValue,
-  isIndexValue,
-  isTooDeep,
-  maxDepth,
-  parseRecord,
-  readField
-} from "../../domain/indexes/IndexKeys.ts"
-import { toCopyKey } from "../../domain/indexes/Layout.ts"
+import { toIndexShape } from "../../domain/indexes/Definition.ts"
+import { type IndexField, isTooDeep, parseRecord } from "../../domain/indexes/IndexKeys.ts"
 import { now } from "../../recipes/Store.ts"
-import { type Checked, checkTimeout, invalid, isObject } from "../../requests/Checks.ts"
-import { writeOptions } from "../../requests/WriteChecks.ts"
-import { type Codec, runCodec } from "../Codec.ts"
-import { toIsoTime } from "../fields/StoredJson.ts"
+import { type Checked } from "../../requests/Checks.ts"
+import type { Precondition } from "../../requests/order/Preconditions.ts"
+import { runCodec } from "../Codec.ts"
+import { explainNull, findDisagreement, type Reader } from "./Agreement.ts"
 import { Declaration } from "./Declaration.ts"
+import { checkDefinitions } from "./Definitions.ts"
+import { type IndexSource, tooDeep } from "./OlderRecords.ts"
 
-type Store = DistKv["Service"]
-
-const definitionNames = new Set(["on", "unique"])
-
-const checkDefinition = (prefix: string, name: string, given: unknown): Checked<IndexSpec> => {
-  const refuse = (flaw: string) => invalid(`the index ${JSON.stringify(name)} of ${JSON.stringify(prefix)}: ${flaw}`)
-  if (!isObject(given)) return refuse('it must be an object, such as { on: ["email"], unique: true }')
-  const unknown = findUnknownName(given, definitionNames)
-  if (unknown !== undefined) return refuse(`unknown option ${JSON.stringify(unknown)}; the options are: on, unique`)
-  const { on, unique = false } = given as { readonly on?: unknown; readonly unique?: unknown }
-  if (typeof unique !== "boolean") return refuse("unique must be true or false")
-  const flaw = findSpecFlaw(prefix, on)
-  return flaw === null ? { prefix: prefix as Key, on: on as ReadonlyArray<Key>, unique } : refuse(flaw)
+/** An index of a collection. */
+export interface OwnIndex extends IndexSource {
+  readonly fields: ReadonlyArray<IndexField>
+  readonly declaration: Declaration
 }
 
-/** True if `stored` is `read`, or the only form of it as a numeral, a plain date or milliseconds since 1970. */
-const isSpellingOf = (stored: unknown, read: IndexValue): boolean =>
-  stored === read || stored === String(read) || (typeof stored === "string" && read === `${stored}T00:00:00.000Z`) ||
-  (Number.isInteger(stored) && read === toIsoTime(stored as number))
-
-export class IndexSet {
-  readonly kv: Store
-  readonly byName: ReadonlyMap<string, Declaration>
-  private readonly all: ReadonlyArray<Declaration>
-  private readonly unique: ReadonlyArray<Declaration>
+export class IndexSet implements Precondition {
+  readonly byName: ReadonlyMap<string, OwnIndex>
   readonly paths: ReadonlyArray<ReadonlyArray<string>>
+  private readonly all: ReadonlyArray<OwnIndex>
+  private readonly unique: ReadonlyArray<OwnIndex>
+  private readonly fields: ReadonlyArray<IndexField>
 
-  private constructor(kv: Store, specs: ReadonlyMap<string, IndexSpec>) {
-    this.kv = kv
-    this.byName = new Map(Array.from(specs, ([name, spec]) => [name, Declaration.of(kv, spec)]))
-    this.all = [...this.byName.values()]
+  private constructor(byName: ReadonlyMap<string, OwnIndex>) {
+    this.byName = byName
+    this.all = [...byName.values()]
     this.unique = this.all.filter(({ spec }) => spec.unique)
-    this.paths = Array.from(new Set(this.all.flatMap(({ spec }) => spec.on)), (path) => path.split("."))
+    this.fields = this.all.flatMap(({ fields }) => fields)
+    this.paths = this.fields.map(({ path }) => path)
   }
 
   /** Null if there are no definitions. */
-  static make(kv: Store, prefix: string, definitions: unknown, isJson: boolean): Checked<IndexSet | null> {
-    if (definitions === undefined) return null
-    if (!isObject(definitions)) return invalid('indexes must be an object, such as { byEmail: { on: ["email"] } }')
-    const specs = new Map<string, IndexSpec>()
-    for (const [name, given] of Object.entries(definitions)) {
-      const spec = checkDefinition(prefix, name, capture(given))
-      if (spec instanceof InvalidRequest) return spec
-      specs.set(name, spec)
-    }
-    if (specs.size === 0) return null
-    if (!isJson) return invalid('indexes need the format "json"')
-    return new Set(Array.from(specs.values(), toCopyKey)).size > maxIndexesPerKey
-      ? invalid(`a collection has at most ${maxIndexesPerKey} indexes`)
-      : new IndexSet(kv, specs)
+  static make<A>(kv: DistKv["Service"], prefix: string, given: unknown, codec: Reader<A>): Checked<IndexSet | null> {
+    const definitions = checkDefinitions(prefix, given)
+    if (definitions instanceof InvalidRequest) return definitions
+    const named = Array.from(definitions, ([name, { refusesNulls, spec }]): [string, OwnIndex] => {
+      const [{ fields }, declaration] = [toIndexShape(spec, 0), Declaration.of(kv, spec)]
+      return [name, { spec, refusesNulls, kv, codec: codec as Reader<unknown>, fields, declaration }]
+    })
+    return named.length === 0 ? null : new IndexSet(new Map(named))
   }
 
   /** Begins the declarations that are still missing, and does not wait for them. */
   readonly declare: Effect.Effect<void> = Effect.suspend(() =>
-    this.all.every(({ isDeclared }) => isDeclared)
+    this.all.every(({ declaration }) => declaration.isDeclared)
       ? Effect.void
-      : Effect.forEach(this.all, (one) => one.declareInBackground(this.kv), { discard: true })
+      : Effect.flatMap(now, (at) => this.startDue(at, false))
   )
 
-  /** Fails if the indexes would not find this record by what it reads as. Returns an `Exit` if the codec does. */
-  checkRecord<A>(codec: Pick<Codec<A>, "decode" | "toView">, bytes: Uint8Array): Effect.Effect<Uint8Array, string> {
-    if (isTooDeep(bytes)) {
-      return Exit.fail(
-        `an index cannot hold a record that nests more than ${maxDepth} deep; store that part as a string`
-      )
-    }
-    const { toView } = codec
-    if (toView === undefined) return Exit.succeed(bytes)
-    const stored = parseRecord(bytes)
-    return Effect.flatMapEager(Effect.flatMapEager(runCodec(codec.decode, bytes), toView), (view) => {
-      const path = this.paths.find((one) => {
-        const read = readField(view, one)
-        return isIndexValue(read) && !isSpellingOf(readField(stored, one), read)
-      })
-      return path === undefined ? Exit.succeed(bytes) : Exit.fail(
-        `the indexed field "${
-          path.join(".")
-        }" cannot be stored as it reads, and an index has what is stored. Convert ` +
-          "the field before the write or after the read, instead of in the schema"
-      )
-    })
-  }
+  /** True if the unique indexes are ready. */
+  readonly isMet: Effect.Effect<boolean> = Effect.flatMap(
+    now,
+    (at) => Effect.mapEager(this.startDue(at, true), () => this.unique.every((one) => one.declaration.isWritable(at)))
+  )
 
-  /** Waits until the unique indexes are ready. Returns the rest of the timeout. A refused index stops no delete. */
-  readonly awaitWritable = Effect.fnUntraced({ self: this }, function*(
+  readonly awaitMet = Effect.fnUntraced({ self: this }, function*(
     this: IndexSet,
-    timeoutMs: number,
-    isDelete: boolean
-  ): Effect.fn.Return<number, ReadError> {
-    const deadline = (yield* now) + timeoutMs
-    yield* this.declare
-    for (const one of this.unique) {
-      if (one.isWritable) continue
-      const waited = one.awaitReady(this.kv, deadline - (yield* now))
-      yield* Effect.catch(
-        waited,
-        (error) => one.isWritable || (isDelete && error._tag === "InvalidRequest") ? Effect.void : Effect.fail(error)
-      )
+    timeoutMs: number
+  ): Effect.fn.Return<void, ReadError> {
+    const began = yield* now
+    if (yield* this.isMet) return
+    for (const index of this.unique) {
+      const { declaration } = index
+      if (declaration.isWritable(began)) continue
+      const waited = declaration.awaitReady(index, began + timeoutMs - (yield* now))
+      yield* Effect.catch(waited, (error) => declaration.isUnused ? Effect.void : Effect.fail(error))
     }
-    return Math.max(1, deadline - (yield* now))
   })
 
-  /**
-   * Makes a write once the unique indexes are ready. A delete adds no entry, and must work on a full disk, where the
-   * filling pauses. So it waits only behind other writes of its key.
-   */
-  whenWritable<Options extends CallOptions | undefined, A, E>(
-    key: string,
-    isDelete: boolean,
-    options: Options,
-    write: (options: Options) => Effect.Effect<A, E>
-  ): Effect.Effect<A, E | ReadError> {
-    return Effect.suspend((): Effect.Effect<A, E | ReadError> => {
-      const { unique } = this
-      const isFree = isDelete
-        ? !unique.some(({ waitingWrites }) => waitingWrites.has(key))
-        : unique.every(({ isWritable }) => isWritable)
-      if (isFree) return Effect.flatMap(this.declare, () => write(options))
-      const total = checkTimeout(writeOptions.call, { timeout: options?.timeout })
-      if (total instanceof InvalidRequest) return Effect.fail(total)
-      this.countWaiting(key, 1)
-      return Effect.flatMap(
-        Effect.ensuring(this.awaitWritable(total, isDelete), Effect.sync(() => this.countWaiting(key, -1))),
-        (timeout) => write({ ...options, timeout })
-      )
-    })
+  /** Fails if an index would not find this record by what it reads as. Returns an `Exit` if the codec does. */
+  checkRecord(bytes: Uint8Array): Effect.Effect<Uint8Array, string> {
+    const stored = parseRecord(bytes)
+    if (stored === undefined && isTooDeep(bytes)) return Exit.fail(`it ${tooDeep}`)
+    for (const [name, { fields, refusesNulls }] of this.byName) {
+      const flaw = refusesNulls ? explainNull(fields, stored) : null
+      if (flaw !== null) return Exit.fail(`for the index ${JSON.stringify(name)}, it ${flaw}`)
+    }
+    const { codec } = this.all[0]!
+    if (codec.toView === undefined) return Exit.succeed(bytes)
+    const found = Effect.flatMapEager(
+      runCodec(codec.decode, bytes),
+      (value) => findDisagreement(codec, this.fields, { bytes, stored, value }, true)
+    )
+    return Effect.flatMapEager(found, (field) =>
+      field === null ? Exit.succeed(bytes) : Exit.fail(
+        `the indexed field ${JSON.stringify(field.path)} cannot be stored as it reads, and an index has what is ` +
+          "stored. Convert the field before the write or after the read, instead of in the schema"
+      ))
   }
 
-  private countWaiting(key: string, change: number): void {
-    for (const { waitingWrites } of this.unique) {
-      const count = (waitingWrites.get(key) ?? 0) + change
-      if (count === 0) waitingWrites.delete(key)
-      else waitingWrites.set(key, count)
-    }
+  private startDue(at: number, isWrite: boolean): Effect.Effect<void> {
+    const due = this.all.filter(({ declaration }) => declaration.isDue(at, isWrite))
+    return due.length === 0 ? Effect.void : Effect.forEach(due, (one) => one.declaration.start(one), { discard: true })
   }
 }

@@ -10,15 +10,16 @@ import { type Checked, invalid } from "../../requests/Checks.ts"
 import { deadlineOf } from "../../requests/Requests.ts"
 import { describeIndexCalls } from "../../requests/slips/Accesses.ts"
 import { withSlipChecks } from "../../requests/slips/FiberCalls.ts"
-import type { CollectionEntriesOptions } from "../CollectionCalls.ts"
+import type { CollectionEntriesOptions, CollectionPage } from "../CollectionCalls.ts"
+import type { DecodeFailed } from "../DecodeFailed.ts"
 import type { Keyspace } from "../Keyspace.ts"
 import { optionNames } from "../Options.ts"
 import { checkRangeOptions, decodePage } from "../Ranges.ts"
-import type { Declaration } from "./Declaration.ts"
 import type { CollectionIndex, UniqueIndex } from "./IndexCalls.ts"
-import { type OtherIndex, type PageReads, readPage, type RecordPage, takeOnly } from "./IndexPages.ts"
-import { checkGetQuery, checkQuery, type GivenQuery, type IndexQuery, queryNames } from "./IndexQuery.ts"
-import type { IndexSet } from "./IndexSet.ts"
+import { type OtherIndex, type PageReads, readPage, type RecordPage, refuseDuplicates } from "./IndexPages.ts"
+import { checkGetQuery, checkQuery, type GivenQuery, type IndexQuery, type Lookup, queryNames } from "./IndexQuery.ts"
+import type { IndexSet, OwnIndex } from "./IndexSet.ts"
+import { checkRecords, type ReadPage, readRightPage } from "./LookupChecks.ts"
 
 type LookupOptions = ReadOptions & AtRevision & { readonly count?: boolean | undefined }
 
@@ -51,58 +52,68 @@ const makeReads = (
 }
 
 /** It starts over after a compaction, and if the index is not the one that this process knew. */
-const lookUp = Effect.fnUntraced(function*(
-  { declare, kv }: IndexSet,
-  declaration: Declaration,
-  query: Checked<IndexQuery>,
-  options: LookupOptions = {}
-): Effect.fn.Return<RecordPage, ReadError | Compacted> {
-  if (query instanceof InvalidRequest) return yield* query
+export const makePageReader = (index: OwnIndex, options: LookupOptions, deadline: number): ReadPage =>
+  Effect.fnUntraced(function*(query: IndexQuery): Effect.fn.Return<RecordPage, ReadError | Compacted> {
+    const { declaration, kv, spec } = index
+    const { atRevision } = options
+    let ready = declaration.ready ?? (atRevision === undefined ? null : { id: 0, revision: 0 })
+    for (let isFirst = true; isFirst || (yield* now) < deadline; isFirst = false) {
+      ready ??= yield* declaration.awaitReady(index, deadline - (yield* now))
+      // A stale read may have come from a node that has not seen the index yet.
+      const own = isFirst ? options : { ...options, minRevision: Math.max(options.minRevision ?? 0, ready.revision) }
+      const read: Result.Result<RecordPage | OtherIndex, ReadError | Compacted> = yield* Effect.result(
+        readPage(makeReads(kv, own, deadline), spec, ready.id, query)
+      )
+      if (Result.isFailure(read)) {
+        if (read.failure._tag !== "Compacted" || atRevision !== undefined) return yield* read.failure
+      } else if (!("readyId" in read.success)) return read.success
+      else if (atRevision === undefined) ready = null
+      else if (read.success.readyId !== null) ready = { id: read.success.readyId, revision: 0 }
+      else return yield* invalid(`${describeIndex(spec)} was not ready at revision ${atRevision}`)
+    }
+    return yield* late()
+  })
+
+const lookUp = Effect.fnUntraced(function*<A, In>(
+  keys: Keyspace<A, In>,
+  index: OwnIndex,
+  lookup: Checked<Lookup>,
+  options: LookupOptions & Pick<CollectionEntriesOptions, "onInvalid">,
+  isGet: boolean
+): Effect.fn.Return<CollectionPage<A>, ReadError | Compacted | DecodeFailed> {
+  if (lookup instanceof InvalidRequest) return yield* lookup
   const timeout = deadlineOf("call", { timeout: options.timeout })
   if (timeout instanceof InvalidRequest) return yield* timeout
   const deadline = (yield* now) + timeout
-  const { spec } = declaration
-  const { atRevision } = options
-  yield* declare
-  let ready = declaration.ready ?? (atRevision === undefined ? null : { id: 0, revision: 0 })
-  for (let isFirst = true; isFirst || (yield* now) < deadline; isFirst = false) {
-    ready ??= yield* declaration.awaitReady(kv, deadline - (yield* now))
-    // A stale read may have come from a node that has not seen the index yet.
-    const own = isFirst ? options : { ...options, minRevision: Math.max(options.minRevision ?? 0, ready.revision) }
-    const read: Result.Result<RecordPage | OtherIndex, ReadError | Compacted> = yield* Effect.result(
-      readPage(makeReads(kv, own, deadline), spec, ready.id, query)
-    )
-    if (Result.isFailure(read)) {
-      if (read.failure._tag !== "Compacted" || atRevision !== undefined) return yield* read.failure
-    } else if (!("readyId" in read.success)) return read.success
-    else if (atRevision === undefined) ready = null
-    else if (read.success.readyId !== null) ready = { id: read.success.readyId, revision: 0 }
-    else return yield* invalid(`${describeIndex(spec)} was not ready at revision ${atRevision}`)
-  }
-  return yield* late()
+  yield* keys.indexes!.declare
+  const readSample: ReadPage = (query) => makePageReader(index, { ...options, count: false }, deadline)(query)
+  const page = yield* readRightPage(index, lookup, makePageReader(index, options, deadline), readSample)
+  if (isGet) yield* refuseDuplicates(index.spec, page)
+  const decoded = yield* decodePage(keys, page, options.onInvalid)
+  yield* checkRecords(index, lookup, page, decoded.entries)
+  return decoded
 })
 
-const makeIndex = <A, In>(keys: Keyspace<A, In>, set: IndexSet, declaration: Declaration): AnyIndex<A> => {
-  const { spec } = declaration
+const makeIndex = <A, In>(keys: Keyspace<A, In>, set: IndexSet, index: OwnIndex): AnyIndex<A> => {
+  const { declaration, spec } = index
+  // The values are read at once, because the caller may change a Date.
   const list = (options: GivenQuery & LookupOptions & Pick<CollectionEntriesOptions, "onInvalid"> = {}) =>
-    checkRangeOptions(options, listNames).pipe(
-      // The values are encoded at once, because the caller may change a Date.
-      Effect.flatMapEager(() => lookUp(set, declaration, checkQuery(spec, options), options)),
-      Effect.flatMap((page) => decodePage(keys, page, options.onInvalid))
+    Effect.flatMapEager(
+      checkRangeOptions(options, listNames),
+      () => lookUp(keys, index, checkQuery(spec, options), options, false)
     )
-  const get = (values: unknown, options?: LookupOptions) => getOnly(checkGetQuery(spec, values), options)
-  const getOnly = Effect.fnUntraced(function*(query: Checked<IndexQuery>, options: LookupOptions | undefined) {
-    yield* checkOptions(options, optionNames.getMany)
-    const page = yield* lookUp(set, declaration, query, options)
-    const entry = yield* takeOnly(spec, page)
-    const { consistency, revision } = page
-    return entry === null ? Option.none() : Option.some(yield* keys.decode({ ...entry, consistency, revision }))
-  })
+  const get = (values: unknown, options?: LookupOptions) =>
+    checkOptions(options, optionNames.getMany).pipe(
+      Effect.flatMapEager(() => lookUp(keys, index, checkGetQuery(spec, values), options ?? {}, true)),
+      Effect.map(({ consistency, entries: [entry], revision }) =>
+        Option.fromUndefinedOr(entry && { ...entry, consistency, revision })
+      )
+    )
   const ready: AnyIndex<A>["ready"] = (options) =>
     checkOptions(options, ["timeout"]).pipe(
       Effect.flatMap(() => checkMillis("timeout", options?.timeout ?? Infinity, 1, Infinity, "more than 0")),
       Effect.tap(set.declare),
-      Effect.flatMap((timeout) => Effect.asVoid(declaration.awaitReady(set.kv, timeout)))
+      Effect.flatMap((timeout) => Effect.asVoid(declaration.awaitReady(index, timeout)))
     )
   const calls = { list: capturing(list), ready: capturing(ready), ...spec.unique && { get: capturing(get) } }
   return calls as AnyIndex<A>

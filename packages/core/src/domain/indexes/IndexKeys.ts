@@ -5,12 +5,15 @@
  * - The value is UTF-8 and JSON, after one optional byte order mark, and nests at most 100 deep. Otherwise the record
  *   is in no index.
  * - A path follows the own properties of objects, and never enters an array. Of a repeated name, the last one counts.
- * - A field must be a string, a finite number or a boolean. `-0` is 0.
+ * - A field is missing if an object on its path lacks the next name. It then has its default, if the index states one.
+ * - The value of a field is a string, a finite number or a boolean. `-0` is 0. Anything else is null, and keeps the
+ *   record out of the index, unless the field may be null.
  *
  * Each value is a tag, a text without U+0000, and U+0000. Values order like their keys, and no two have the same text:
  *
  * | value | tag and text |
  * |---|---|
+ * | null | `a` |
  * | boolean | `b0` or `b1` |
  * | number | `n`, and its 64 bits in hexadecimal: all inverted if it is negative, and otherwise only the sign |
  * | string | `s`, and the string with four escapes |
@@ -23,11 +26,18 @@ import { maxKeyBytes } from "../Entry.ts"
 
 export type IndexValue = string | number | boolean
 
-/** What the keys of an index depend on. `base` is the prefix of its entries, and `paths` are its fields, split. */
+export interface IndexField {
+  readonly path: ReadonlyArray<string>
+  /** Its default, or null. */
+  readonly ifMissing: IndexValue | null
+  readonly mayBeNull: boolean
+}
+
+/** What the keys of an index depend on. `base` is the prefix of its entries. */
 export interface IndexShape {
   readonly prefix: string
   readonly base: string
-  readonly paths: ReadonlyArray<ReadonlyArray<string>>
+  readonly fields: ReadonlyArray<IndexField>
 }
 
 /** Runtimes differ in how deep their parsers can go. */
@@ -61,12 +71,12 @@ export const parseRecord = (value: Uint8Array): unknown => {
   return Result.getOrUndefined(Result.try((): unknown => JSON.parse(text.startsWith("\ufeff") ? text.slice(1) : text)))
 }
 
+/** Undefined if the field is missing, and null if its path leads through something else than an object. */
 export const readField = (json: unknown, path: ReadonlyArray<string>): unknown => {
   let found = json
   for (const name of path) {
-    if (typeof found !== "object" || found === null || Array.isArray(found) || !Object.hasOwn(found, name)) {
-      return undefined
-    }
+    if (typeof found !== "object" || found === null || Array.isArray(found)) return null
+    if (!Object.hasOwn(found, name)) return undefined
     found = (found as Record<string, unknown>)[name]
   }
   return found
@@ -74,6 +84,12 @@ export const readField = (json: unknown, path: ReadonlyArray<string>): unknown =
 
 export const isIndexValue = (value: unknown): value is IndexValue =>
   typeof value === "string" || typeof value === "boolean" || Number.isFinite(value)
+
+/** The value that an index has for this field of a record. */
+export const readIndexed = (json: unknown, { ifMissing, path }: IndexField): IndexValue | null => {
+  const field = readField(json, path)
+  return field === undefined ? ifMissing : isIndexValue(field) ? field : null
+}
 
 const bits = new DataView(new ArrayBuffer(8))
 
@@ -97,32 +113,36 @@ const escape = (character: string): string => {
 const encodeString = (text: string): string =>
   text.length > maxKeyBytes ? `l${text.length}:${text}` : `s${text.replace(escaped, escape)}`
 
-export const encodeValue = (value: IndexValue): string =>
-  typeof value === "string"
+const encodedNull = "a\0"
+
+export const encodeValue = (value: IndexValue | null): string =>
+  value === null
+    ? encodedNull
+    : typeof value === "string"
     ? `${encodeString(value)}\0`
     : typeof value === "number"
     ? `n${encodeNumber(value)}\0`
     : `b${Number(value)}\0`
 
-/**
- * For each index, the key of the record's entry, or null if it has none. A result may be longer than a key may be.
- * `key` must begin with the prefix of each index.
- */
+/** The key of a record's entry, or null if it has none. It may be longer than a key may be. */
+export const toIndexKey = ({ base, fields, prefix }: IndexShape, key: string, json: unknown): string | null => {
+  let entry = base
+  for (const field of fields) {
+    const value = readIndexed(json, field)
+    if (value === null && !field.mayBeNull) return null
+    entry += encodeValue(value)
+  }
+  return entry + key.slice(prefix.length)
+}
+
+/** The same for several indexes. `key` must begin with the prefix of each. */
 export const toIndexKeys = (
   indexes: ReadonlyArray<IndexShape>,
   key: string,
   value: Uint8Array
 ): ReadonlyArray<string | null> => {
   const json = parseRecord(value)
-  return indexes.map(({ base, paths, prefix }) => {
-    let entry = base
-    for (const path of paths) {
-      const field = readField(json, path)
-      if (!isIndexValue(field)) return null
-      entry += encodeValue(field)
-    }
-    return entry + key.slice(prefix.length)
-  })
+  return indexes.map((index) => toIndexKey(index, key, json))
 }
 
 /** Where the record's key begins in the key of an entry. What comes before is the same for equal values. */
@@ -130,4 +150,10 @@ export const findRecordStart = (base: string, fields: number, entry: string): nu
   let start = base.length
   for (let left = fields; left > 0; left--) start = entry.indexOf("\0", start) + 1
   return start
+}
+
+/** The part of an entry that a unique index allows only once. Null if it has a null, which equals nothing, as in SQL. */
+export const findUniquePart = ({ base, fields }: IndexShape, entry: string): string | null => {
+  const values = entry.slice(0, findRecordStart(base, fields.length, entry))
+  return values.includes(`\0${encodedNull}`, base.length) ? null : values
 }

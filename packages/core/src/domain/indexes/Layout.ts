@@ -4,7 +4,8 @@
  *
  * - `<id>/<values><record>`: an entry, with an empty value. `IndexKeys.ts` has the values, and the record's key is
  *   relative to the prefix. The id is new for each declaration, so no older key counts as an entry.
- * - `unique/<fields>` or `plain/<fields>`: the copy of a definition for readers, with its id and state as JSON.
+ * - `unique/<fields>` or `plain/<fields>`: the copy of a definition for readers, with its id and state as JSON. If the
+ *   definition has them, `/defaults/<values>` and `/nulls/first` follow. The fields and the values are JSON arrays.
  */
 import { type KeyInterval, keysWith } from "../KeyInterval.ts"
 
@@ -17,9 +18,18 @@ const toStem = (prefix: string): string => `${indexRoot}${prefix.length}:${prefi
 /** The prefix of all entries of an index. */
 export const toEntryBase = (prefix: string, id: number): string => `${toStem(prefix)}${id}/`
 
-export const toCopyKey = (
-  { on, prefix, unique }: { readonly prefix: string; readonly on: ReadonlyArray<string>; readonly unique: boolean }
-): string => `${toStem(prefix)}${unique ? "unique" : "plain"}/${JSON.stringify(on)}`
+interface Identity {
+  readonly prefix: string
+  readonly on: ReadonlyArray<string>
+  readonly unique: boolean
+  readonly defaults?: ReadonlyArray<unknown>
+  readonly nulls?: string
+}
+
+export const toCopyKey = ({ defaults, nulls, on, prefix, unique }: Identity): string =>
+  `${toStem(prefix)}${unique ? "unique" : "plain"}/${JSON.stringify(on)}` +
+  (defaults === undefined ? "" : `/defaults/${JSON.stringify(defaults)}`) +
+  (nulls === undefined ? "" : `/nulls/${nulls}`)
 
 export const toCopyText = (id: number, state: string): string => `{"id":${id},"state":"${state}"}`
 

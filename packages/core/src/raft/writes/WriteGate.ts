@@ -100,15 +100,18 @@ const listCauses = (node: Node, leader: LeaderParts): ReadonlyArray<Cause> => {
 }
 
 /** Small writes may pass those that wait for this cause (`Overtaking.ts`). */
-const makeMemoryCause = ({ id, machine }: Node, { log }: LeaderParts): Cause => ({
+const makeMemoryCause = ({ id, machine, parts }: Node, { log }: LeaderParts): Cause => ({
   holds: () => log.memory.holdsWrites,
   refusal: {
     reason: "memory",
     describe: () =>
-      (log.memory.cold.holdsWrites
-        ? `the store of ${id} is larger than its page cache, so batches wait for its disk`
-        : `the checkpoints of ${id} do not keep up with the writes, and its memory limits each to ` +
-          `${Math.ceil(machine.checkpointMemoryBound / MiB)} MiB`) + advise("give it more memory or a faster disk"),
+      // A read that waits for the processor looks like one that waits for the disk.
+      log.memory.cold.holdsWrites && parts.cpu.isStarved
+        ? `${id} is short of CPU time, so batches wait for earlier ones` + advise("give it more")
+        : (log.memory.cold.holdsWrites
+          ? `the store of ${id} is larger than its page cache, so batches wait for its disk`
+          : `the checkpoints of ${id} do not keep up with the writes, and its memory limits each to ` +
+            `${Math.ceil(machine.checkpointMemoryBound / MiB)} MiB`) + advise("give it more memory or a faster disk"),
     findMarginMs: findCheckpointMargin,
     findRetryMs: () => 500
   }

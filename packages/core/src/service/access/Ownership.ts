@@ -46,8 +46,8 @@ export class Ownership {
     return new OwnLeases({ node, calls, renewals, owner }, rights, unchecked)
   }
 
-  /** `DistKv` cannot name an owner, so a txn that grants a lease goes to the node itself. */
-  readonly grantingTxn: DistKv["Service"]["txn"] = (txn, options) =>
+  /** `DistKv` cannot name an owner, so a txn that grants a lease or declares an index goes to the node itself. */
+  readonly owningTxn: DistKv["Service"]["txn"] = (txn, options) =>
     txnOver(makeDirectTxn(this.node, this.calls, this.node.state.parts.limits.valueBytes, this.owner))(txn, options)
 
   readonly openSession: DistKv["Service"]["openSession"] = (options) =>

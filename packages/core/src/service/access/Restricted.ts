@@ -7,6 +7,7 @@ import type { DirectCalls, Done } from "../../DirectCalls.ts"
 import type { DistKv, LeaseOption, Leases, SetOptions, WriteOptions } from "../../DistKv.ts"
 import { InvalidRequest, type ServiceError, type WriteError } from "../../DistKvError.ts"
 import { findClaim } from "../../domain/calls/JobClaim.ts"
+import { findIndexRequest } from "../../domain/indexes/IndexRequest.ts"
 import type { Rights } from "../../domain/Rights.ts"
 import { leaseOver } from "../../recipes/leases/HeldLease.ts"
 import { modifyOver } from "../../recipes/Modify.ts"
@@ -53,13 +54,16 @@ const findExisting = (
   ...[findClaim(txn)?.lease ?? []].flat()
 ]
 
-/** A txn with a grant goes to the node itself, and must not bypass a service that wraps the node's. */
-const chooseTxn = (kv: Service, own: Owner, { grant }: Txn): Service["txn"] =>
-  grant === undefined ?
-    kv.txn :
-    findNodeCalls(kv) !== undefined ?
-    own.grantingTxn :
-    () => Effect.fail(new InvalidRequest({ message: "this server cannot grant a lease in a txn; use leases.grant" }))
+/** True if the txn makes something that counts against the credential's share. */
+const needsOwner = (txn: Txn): boolean => txn.grant !== undefined || findIndexRequest(txn)?.action === "declare"
+
+/** Such a txn goes to the node itself, but must not bypass a service that wraps the node's. */
+const chooseTxn = (kv: Service, own: Owner, txn: Txn): Service["txn"] => {
+  if (needsOwner(txn) && findNodeCalls(kv) !== undefined) return own.owningTxn
+  return txn.grant === undefined
+    ? kv.txn
+    : () => Effect.fail(new InvalidRequest({ message: "this server cannot grant a lease in a txn; use leases.grant" }))
+}
 
 const notingFailure = <A, E extends ServiceError>(own: Owner, write: Effect.Effect<A, E>): Effect.Effect<A, E> =>
   Effect.tapError(write, (error) => Effect.sync(() => own.noteFailure(error)))
@@ -150,7 +154,7 @@ const restrictNodeCalls = (
     },
     txn: (txn, options, resume) =>
       accepts(options) && findLeases(operationsOf(txn)).length === 0 && findClaim(txn) === undefined &&
-        denyTxn(rights, txn) === null
+        !needsOwner(txn) && denyTxn(rights, txn) === null
         ? direct.txn(
           txn,
           options,

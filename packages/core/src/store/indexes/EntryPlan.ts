@@ -11,9 +11,9 @@ import { utf8Length } from "../../domain/Bytes.ts"
 import type { Outcome } from "../../domain/Command.ts"
 import { type Entry, isKey, type Key } from "../../domain/Entry.ts"
 import { type IndexFlaw, indexNumbers } from "../../domain/indexes/Definition.ts"
-import { findRecordStart, toIndexKeys } from "../../domain/indexes/IndexKeys.ts"
+import { decodeExactly, findUniquePart, isTooDeep, toIndexKeys } from "../../domain/indexes/IndexKeys.ts"
 import { indexRoot } from "../../domain/indexes/Layout.ts"
-import { closesIndexKeys } from "../../domain/LogRules.ts"
+import { closesIndexKeys, extendsIndexes } from "../../domain/LogRules.ts"
 import type { Membership } from "../../domain/Membership.ts"
 import type { Revision } from "../../domain/Position.ts"
 import { maxTxnBytes, maxTxnEntries, type TxnSize } from "../../domain/Txn.ts"
@@ -61,6 +61,8 @@ const stepBytes = 1024 * 1024
 class Planner {
   readonly removed: Array<StoredMetadata> = []
   readonly overlong: Array<Index> = []
+  /** A unique index in which a record has no entry only because it is too deep. */
+  evaded: Index | undefined
   /** The old values that were read, and the keys of the entries that change. */
   bytes = 0
   private readonly added: Array<readonly [Key, Index]> = []
@@ -84,6 +86,7 @@ class Planner {
   change(indexes: ReadonlyArray<Index>, before: Stored | null, after: Stored | null): void {
     const { source } = this
     const [oldKeys, newKeys] = [this.findKeys(indexes, before), this.findKeys(indexes, after)]
+    if (newKeys?.every((key) => key === null) === true) this.noteDepth(indexes, after!.value)
     indexes.forEach((index, i) => {
       const [old, next] = [oldKeys?.[i] ?? null, newKeys?.[i] ?? null]
       if (old === next) return
@@ -108,14 +111,20 @@ class Planner {
     const addedValues = new Set<string>()
     const gone = new Set(removed.map(({ key }) => key))
     for (const [key, index] of added) {
-      if (!index.unique) continue
-      const values = key.slice(0, findRecordStart(index.base, index.on.length, key))
+      const values = index.unique ? findUniquePart(index, key) : null
+      if (values === null) continue
       while (!source.order(source.work + 1)) yield
       if (addedValues.has(values) || this.hasEntry(values, gone)) duplicates.push(index)
       addedValues.add(values)
       yield
     }
     return { _tag: "EntryPlan", taken, removed, added: added.map(([key]) => key), duplicates, overlong }
+  }
+
+  /** Random bytes may seem to nest too, but they are no UTF-8. */
+  private noteDepth(indexes: ReadonlyArray<Index>, value: Uint8Array): void {
+    const unique = indexes.find((index) => index.unique)
+    if (unique !== undefined && isTooDeep(value) && decodeExactly(value) !== null) this.evaded ??= unique
   }
 
   private hasEntry(prefix: string, gone: ReadonlySet<Key>): boolean {
@@ -161,6 +170,7 @@ export function* planWrites(
     if (excess !== null) return refuse(source, excess)
     yield
   }
+  if (planner.evaded && extendsIndexes(source.membership)) return refuse(source, "tooDeep", planner.evaded)
   const plan = yield* planner.finish(changes.length)
   if (plan.overlong.length > 0) return refuse(source, "overlong", plan.overlong[0])
   return plan.duplicates.length > 0 ? refuse(source, "duplicate", plan.duplicates[0]) : plan

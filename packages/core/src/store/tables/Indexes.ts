@@ -3,7 +3,7 @@
  * them over. Each is under its id: version u8, state u8, the three counts of `IndexStatus` u64, the cursor, and the
  * definition as in `formats/IndexSpecCodec.ts`.
  *
- * Invariant: no two indexes have the same definition, and at most four that are not being dropped cover one key.
+ * Invariant: no two indexes have the same definition, and those that are not being dropped keep the limit per key.
  */
 import { allocate, putU64 } from "../../domain/Bytes.ts"
 import {
@@ -11,14 +11,15 @@ import {
   IndexState,
   type IndexStatus,
   isSameSpec,
-  toIndexShape
+  toIndexShape,
+  toSpec
 } from "../../domain/indexes/Definition.ts"
 import type { IndexShape } from "../../domain/indexes/IndexKeys.ts"
 import { indexRoot } from "../../domain/indexes/Layout.ts"
 import type { SessionId } from "../../domain/Position.ts"
 import { putSessionKey, sessionKeyBytes, type SessionRow } from "../../domain/SessionRow.ts"
 import { ByteReader } from "../../formats/ByteReader.ts"
-import { putSized, putSpec, readSpec, sizedBytes, specBytes } from "../../formats/IndexSpecCodec.ts"
+import { type OwnedSpec, putSized, putSpec, readSpec, sizedBytes, specBytes } from "../../formats/IndexSpecCodec.ts"
 import type { Fingerprint } from "./Fingerprint.ts"
 import { numberIn, type RowTable, tableSpan } from "./TableRow.ts"
 
@@ -28,20 +29,21 @@ const block = 7 * tableSpan
 export interface Index extends IndexStatus, Omit<IndexShape, "prefix"> {
   /** While it is filling: the records below this bound have their entries. */
   readonly cursor: string
+  /** The credential that has declared it. Admins and the nodes' own processes have none. */
+  readonly owner?: string | undefined
 }
 
 /** An index whose filling has not begun. */
-export const makeIndex = ({ on, prefix, unique }: IndexSpec, id: number): Index => ({
-  ...toIndexShape({ on, prefix, unique }, id),
-  prefix,
-  on,
-  unique,
+export const makeIndex = ({ owner, spec }: OwnedSpec, id: number): Index => ({
+  ...toIndexShape(spec, id),
+  ...toSpec(spec),
+  owner,
   id,
   state: "filling",
   filled: 0,
   duplicates: 0,
   overlong: 0,
-  cursor: prefix
+  cursor: spec.prefix
 })
 
 export class Indexes implements RowTable {
@@ -135,11 +137,12 @@ export class Indexes implements RowTable {
 export const isOfIndex = (row: Uint8Array): boolean => numberIn(row, 8) === block
 
 const encode = (index: Index): Uint8Array => {
-  const bytes = allocate(sessionKeyBytes + 26 + sizedBytes(index.cursor) + specBytes(index))
+  const owned = { spec: index, owner: index.owner }
+  const bytes = allocate(sessionKeyBytes + 26 + sizedBytes(index.cursor) + specBytes(owned))
   let at = putSessionKey(bytes, index.id as SessionId, block)
   bytes[at++] = rowVersion
   bytes[at++] = IndexState.literals.indexOf(index.state)
   for (const count of [index.filled, index.duplicates, index.overlong]) at = putU64(bytes, at, count)
-  putSpec(bytes, putSized(bytes, at, index.cursor), index)
+  putSpec(bytes, putSized(bytes, at, index.cursor), owned)
   return bytes
 }

@@ -1,8 +1,16 @@
 /** `indexes`: lists the indexes of collections, and drops one. */
 import type { DistKvClient } from "@distkv/client"
-import type { Txn } from "@distkv/core"
-import { describeIndex, retryStep, SettingText, toEntryBase } from "@distkv/core/internal"
-import { findIndexStatuses, type IndexRequest, type IndexStatus } from "@distkv/core/internal/contract"
+import type { Entry, ListResult, Txn } from "@distkv/core"
+import {
+  describeIndex,
+  findUniquePart,
+  retryStep,
+  SettingText,
+  toEntryBase,
+  toIndexKeys,
+  toIndexShape
+} from "@distkv/core/internal"
+import { findIndexStatuses, type IndexRequest, type IndexStatus, isKey } from "@distkv/core/internal/contract"
 import { type Duration, Effect, Option } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
 import { connect } from "../Connection.ts"
@@ -30,11 +38,45 @@ const count = Effect.fnUntraced(function*(store: Store, { id, prefix }: IndexSta
   return { records, entries } satisfies Counts
 })
 
+const visit = Effect.fnUntraced(function*(store: Store, prefix: string, timeout: Timeout, see: (entry: Entry) => void) {
+  for (let [after, more]: [string | undefined, boolean] = [undefined, true]; more;) {
+    const page: ListResult = yield* store.list({ prefix, after, limit: 1000, timeout })
+    page.entries.forEach(see)
+    after = page.entries.at(-1)?.key ?? after
+    more = page.more
+  }
+})
+
+/** The store keeps the counts of the filling. Records may have been repaired since, so flaws are counted again. */
+const recountFlaws = Effect.fnUntraced(function*(store: Store, index: IndexStatus, timeout: Timeout) {
+  if (index.state !== "ready") return index
+  const shape = toIndexShape(index, index.id)
+  let [duplicates, overlong, last]: [number, number, string | null] = [0, 0, null]
+  if (index.duplicates > 0) {
+    yield* visit(store, shape.base, timeout, ({ key }) => {
+      const values = findUniquePart(shape, key)
+      if (values !== null && values === last) duplicates++
+      last = values
+    })
+  }
+  if (index.overlong > 0) {
+    yield* visit(store, index.prefix, timeout, ({ key, leaseId, value }) => {
+      const [entry = null] = leaseId === null ? toIndexKeys([shape], key, value) : []
+      if (entry !== null && !isKey(entry)) overlong++
+    })
+  }
+  return { ...index, duplicates, overlong }
+})
+
+const describeFields = ({ defaults, nulls, on }: IndexStatus): string =>
+  on.map((path, place) => defaults?.[place] == null ? path : `${path}=${JSON.stringify(defaults[place])}`).join(",") +
+  (nulls === undefined ? "" : " (nulls first)")
+
 const describeState = ({ duplicates, filled, overlong, state }: IndexStatus): string => {
   const notes = [
     ...state === "filling" ? [`${filled} records so far`] : [],
-    ...duplicates > 0 ? [`found ${duplicates} duplicates`] : [],
-    ...overlong > 0 ? [`left out ${overlong} overlong records`] : []
+    ...duplicates > 0 ? [`has ${duplicates} duplicates`] : [],
+    ...overlong > 0 ? [`leaves out ${overlong} overlong records`] : []
   ]
   return notes.length === 0 ? state : `${state} (${notes.join(", ")})`
 }
@@ -45,7 +87,7 @@ const toLines = (indexes: ReadonlyArray<IndexStatus & Counts>, isCounted: boolea
     ...indexes.map((index) => [
       String(index.id),
       escapeField(index.prefix),
-      escapeField(index.on.join(",")),
+      escapeField(describeFields(index)),
       index.unique ? "yes" : "no",
       ...isCounted ? [String(index.records), String(index.entries)] : [],
       describeState(index)
@@ -84,8 +126,9 @@ export const indexesCommand = Command.make("indexes", {
 }, (flags) =>
   Effect.gen(function*() {
     const store = yield* connect(flags.endpoints)
-    const all = yield* request(store, { action: "inspect", prefix: flags.prefix }, flags.timeout)
-    if (Option.isSome(flags.drop)) return yield* drop(store, all, flags.drop.value, flags.timeout)
+    const stored = yield* request(store, { action: "inspect", prefix: flags.prefix }, flags.timeout)
+    if (Option.isSome(flags.drop)) return yield* drop(store, stored, flags.drop.value, flags.timeout)
+    const all = yield* Effect.forEach(stored, (one) => recountFlaws(store, one, flags.timeout))
     const indexes: ReadonlyArray<IndexStatus & Counts> = flags.count
       ? yield* Effect.forEach(all, (one) =>
         Effect.map(count(store, one, flags.timeout), (counts) => ({ ...one, ...counts })))

@@ -5,10 +5,10 @@
  */
 import { getU16, putU16 } from "../../../domain/Bytes.ts"
 import type { CommandOf, Outcome } from "../../../domain/Command.ts"
-import { findSpecFlaw, type IndexSpec, maxIndexes, maxIndexesPerKey } from "../../../domain/indexes/Definition.ts"
+import { findIndexLimits, findSpecFlaw } from "../../../domain/indexes/Definition.ts"
 import { toEntryBase } from "../../../domain/indexes/Layout.ts"
 import { recordHeaderBytes } from "../../../domain/LogEntry.ts"
-import { putSpec, readSpec, specBytes } from "../../../formats/IndexSpecCodec.ts"
+import { type OwnedSpec, putSpec, readSpec, specBytes } from "../../../formats/IndexSpecCodec.ts"
 import { newRecord } from "../../../formats/RecordHeader.ts"
 import type { IndexSource } from "../../indexes/EntryPlan.ts"
 import { type Index, makeIndex } from "../../tables/Indexes.ts"
@@ -25,38 +25,42 @@ const chooseId = (source: IndexSource, prefix: string): number => {
 }
 
 /** The new index, or the outcome of a declaration that changes nothing. */
-const decide = (source: IndexSource, spec: IndexSpec): Index | Outcome => {
-  const { revision, tables: { indexes } } = source
+const decide = (source: IndexSource, command: OwnedSpec): Index | Outcome => {
+  const { membership, revision, tables: { indexes } } = source
+  const { owner, spec } = command
+  const { perKey, perStore } = findIndexLimits(membership)
   if (indexes.findSame(spec) !== undefined) return { _tag: "Done", revision }
-  if (indexes.all.length >= maxIndexes) return { _tag: "TooManyEntries", revision, limit: maxIndexes }
-  return indexes.countCovering(spec.prefix) >= maxIndexesPerKey
-    ? { _tag: "TooManyEntries", revision, limit: maxIndexesPerKey }
-    : makeIndex(spec, chooseId(source, spec.prefix))
+  // A credential must hold fewer than are free, so it always leaves room for others.
+  const held = owner === undefined ? 0 : indexes.all.filter((index) => index.owner === owner).length
+  if (held >= perStore - indexes.all.length) return { _tag: "TooManyEntries", revision, limit: perStore }
+  return indexes.countCovering(spec.prefix) >= perKey
+    ? { _tag: "TooManyEntries", revision, limit: perKey }
+    : makeIndex(command, chooseId(source, spec.prefix))
 }
 
 export const declareIndex: Definition<CommandOf<"DeclareIndex">> = {
   ...ordinary,
 
-  encode: ({ most, spec }) => {
-    const record = newRecord(2 + specBytes(spec))
-    putSpec(record, putU16(record, recordHeaderBytes, most), spec)
+  encode: (command) => {
+    const record = newRecord(2 + specBytes(command))
+    putSpec(record, putU16(record, recordHeaderBytes, command.most), command)
     return record
   },
 
-  read: (reader) => ({ _tag: "DeclareIndex", most: readStep(reader), spec: readSpec(reader) }),
+  read: (reader) => ({ _tag: "DeclareIndex", most: readStep(reader), ...readSpec(reader) }),
 
   guessChanges: (record) => getU16(record, recordHeaderBytes),
 
-  prepare: ({ most, spec }, source) => {
-    const index = decide(source, spec)
-    return "_tag" in index ? new RangeSearch(source, [], 0) : prepareFilling(source, index, most)
+  prepare: (command, source) => {
+    const index = decide(source, command)
+    return "_tag" in index ? new RangeSearch(source, [], 0) : prepareFilling(source, index, command.most)
   },
 
-  apply: (view, counters, { most, spec }, cluster) => {
-    const index = decide(cluster, spec)
-    return "_tag" in index ? nothing(index) : fill(view, counters, cluster, index, most)
+  apply: (view, counters, command, cluster) => {
+    const index = decide(cluster, command)
+    return "_tag" in index ? nothing(index) : fill(view, counters, cluster, index, command.most)
   },
 
-  isForwardable: ({ spec }) => findSpecFlaw(spec.prefix, spec.on) === null,
+  isForwardable: ({ spec }) => findSpecFlaw(spec) === null,
   mayChange: () => true
 }

@@ -1,0 +1,123 @@
+/**
+ * Keeps the order of one service's writes to a key where they wait before the store sees them: for a schema, for an
+ * index, or as a `modify`, which has to read first. Nodes and clients keep the order of those that they have got.
+ *
+ * Invariant (I304): a write begins only after the earlier ones that share a key have begun, and the earlier `modify`
+ * calls among them have ended. Consecutive `modify` calls run together, so that they can share a write.
+ */
+import { Context, Deferred, Effect, Fiber } from "effect"
+import type { CallOptions } from "../../DistKv.ts"
+import { DeadlineExceeded, InvalidRequest } from "../../DistKvError.ts"
+import type { Footprint } from "../../domain/calls/Footprint.ts"
+import { WriteOrder } from "../../domain/calls/WriteOrder.ts"
+import { isWithin } from "../../domain/KeyInterval.ts"
+import { now } from "../../recipes/Store.ts"
+import { checkTimeout } from "../Checks.ts"
+import { identifyStore } from "../StoreIdentity.ts"
+import { writeOptions } from "../WriteChecks.ts"
+import { RunningCalls } from "./RunningCalls.ts"
+
+const PassesOrder: Context.Reference<boolean> = Context.Reference("distkv/PassesOrder", {
+  defaultValue: (): boolean => false
+})
+
+/** For a write that has had its turn, or that must not wait for a `modify` because that may wait for it. */
+export const passingOrder = <A, E, R>(write: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
+  Effect.provideService(write, PassesOrder, true)
+
+export interface OrderedWrite<Options, A, E> {
+  readonly isModify?: boolean
+  /** Undefined for a call that changes no key, or that the store will refuse. */
+  readonly findKeys: () => Footprint | undefined
+  readonly options: Options
+  /** What the write waits for while it keeps its place. It must end within the timeout. */
+  readonly prepare?: ((timeoutMs: number) => Effect.Effect<unknown, E>) | undefined
+  readonly begin: (options: Options) => Effect.Effect<A, E>
+}
+
+type Refusal = DeadlineExceeded | InvalidRequest
+
+const late = (): Effect.Effect<never, DeadlineExceeded> =>
+  Effect.fail(
+    new DeadlineExceeded({
+      message: "the deadline passed while an earlier write to the same keys was waiting; nothing was written"
+    })
+  )
+
+const orders = new WeakMap<object, CallOrder>()
+
+export class CallOrder {
+  readonly modifying: RunningCalls = new RunningCalls()
+  /** The sets and deletes. A `modify` waits for them, since its read might miss them. */
+  readonly writing: RunningCalls = new RunningCalls()
+  readonly #waiting = new WriteOrder<Deferred.Deferred<void>>((come) => void Deferred.doneUnsafe(come, Effect.void))
+
+  /** A user's wrapper shares the order of its store. */
+  static of(kv: object): CallOrder {
+    const store = identifyStore(kv)
+    return orders.get(store) ?? orders.set(store, new CallOrder()).get(store)!
+  }
+
+  /** Makes this the order of a new store. */
+  serve(kv: object): void {
+    orders.set(identifyStore(kv), this)
+  }
+
+  /** True if a write of this key can begin at once. */
+  letsPass(key: string): boolean {
+    return this.#waiting.isEmpty && !this.modifying.has(key)
+  }
+
+  /** Begins the write when its turn has come, with the rest of its timeout. */
+  run<Options extends CallOptions | undefined, A, E>(
+    write: OrderedWrite<Options, A, E>
+  ): Effect.Effect<A, E | Refusal> {
+    return Effect.withFiber((fiber): Effect.Effect<A, E | Refusal> => {
+      const { begin, isModify = false, options, prepare } = write
+      const rivals = isModify ? this.writing : this.modifying
+      const isFree = (this.#waiting.isEmpty && rivals.isEmpty) || fiber.getRef(PassesOrder)
+      const keys = isFree && prepare === undefined ? undefined : write.findKeys()
+      if (keys === undefined) return begin(options)
+      return Effect.uninterruptibleMask((restore): Effect.Effect<A, E | Refusal> => {
+        const turn = this.#waiting.enter(Deferred.makeUnsafe(), keys)
+        const leave = (): void => this.#waiting.leave(turn)
+        const findEarlier = (): Effect.Effect<void> | undefined =>
+          turn.before === null ? findRival(rivals, keys) : Deferred.await(turn.write)
+        if (prepare === undefined && findEarlier() === undefined) {
+          leave()
+          return restore(begin(options))
+        }
+        return Effect.ensuring(restore(this.#waitAndBegin(write, findEarlier, leave)), Effect.sync(leave))
+      })
+    })
+  }
+
+  #waitAndBegin<Options extends CallOptions | undefined, A, E>(
+    { begin, options, prepare }: OrderedWrite<Options, A, E>,
+    findEarlier: () => Effect.Effect<void> | undefined,
+    leave: () => void
+  ): Effect.Effect<A, E | Refusal> {
+    return Effect.gen(function*() {
+      const total = checkTimeout(writeOptions.call, { timeout: options?.timeout })
+      if (total instanceof InvalidRequest) return yield* total
+      const deadline = (yield* now) + total
+      const left = Effect.map(now, (at) => Math.max(1, deadline - at))
+      if (prepare !== undefined) yield* prepare(total)
+      for (let earlier = findEarlier(); earlier !== undefined; earlier = findEarlier()) {
+        yield* Effect.timeoutOrElse(earlier, { duration: yield* left, orElse: late })
+      }
+      const timeout = yield* left
+      const begun = passingOrder(Effect.suspend(() => begin({ ...options, timeout })))
+      // The fiber has handed the write to the store by the time that it first waits.
+      const fiber = yield* Effect.forkChild(begun, { startImmediately: true })
+      leave()
+      return yield* Fiber.join(fiber)
+    })
+  }
+}
+
+const findRival = (rivals: RunningCalls, { changed, ranges, read }: Footprint): Effect.Effect<void> | undefined => {
+  const key = changed.find((one) => rivals.has(one)) ?? read.find((one) => rivals.has(one)) ??
+    (ranges.length === 0 ? undefined : rivals.find((one) => ranges.some((range) => isWithin(range, one))))
+  return key === undefined ? undefined : rivals.awaitEnd(key)
+}

@@ -1,0 +1,67 @@
+/** The writes of a service, each with its place in the `CallOrder`. Their arguments have not been checked yet. */
+import { Effect } from "effect"
+import type { CallOptions, DistKv, SetOptions, WriteOptions } from "../../DistKv.ts"
+import { InvalidRequest } from "../../DistKvError.ts"
+import { findFootprint, type Footprint } from "../../domain/calls/Footprint.ts"
+import type { Command } from "../../domain/Command.ts"
+import type { Txn } from "../../Txn.ts"
+import type { Checked } from "../Checks.ts"
+import { txnCommand } from "../TxnChecks.ts"
+import { deleteRangeCommand } from "../WriteChecks.ts"
+import type { CallOrder } from "./CallOrder.ts"
+import { areMet, awaitPreconditions, findPreconditions } from "./Preconditions.ts"
+
+type Service = DistKv["Service"]
+
+export type OrderedWrites = Pick<Service, "set" | "setMany" | "delete" | "deleteRange" | "txn" | "modify">
+
+export const toFootprint = (keys: ReadonlyArray<unknown>): Footprint | undefined =>
+  keys.every((key) => typeof key === "string") ? { changed: keys, read: [], ranges: [] } : undefined
+
+const findCommandKeys = (command: Checked<Command>): Footprint | undefined =>
+  command instanceof InvalidRequest ? undefined : findFootprint(command)
+
+const orderTxn = (kv: OrderedWrites, order: CallOrder) => (txn: Txn, options?: WriteOptions) => {
+  const findKeys = (): Footprint | undefined => findCommandKeys(txnCommand(txn, Infinity))
+  const write = { findKeys, options, begin: (rest: typeof options) => kv.txn(txn, rest) }
+  const all = findPreconditions(txn?.then, txn?.else)
+  return all === undefined ? order.run(write) : Effect.flatMap(
+    areMet(all),
+    (isMet) => order.run({ ...write, prepare: isMet ? undefined : (timeoutMs) => awaitPreconditions(all, timeoutMs) })
+  )
+}
+
+export const orderWrites = (kv: OrderedWrites, order: CallOrder): OrderedWrites => ({
+  set: ((key: string, value: Uint8Array | string, options?: SetOptions) =>
+    order.run({
+      findKeys: () => toFootprint([key]),
+      options,
+      begin: (rest) => order.writing.note(key, kv.set(key, value, rest))
+    })) as Service["set"],
+  setMany: (entries, options) =>
+    order.run({
+      findKeys: () => Array.isArray(entries) ? toFootprint(entries.map((entry) => entry?.[0])) : undefined,
+      options,
+      begin: (rest) => kv.setMany(entries, rest)
+    }),
+  delete: (key, options) =>
+    order.run({
+      findKeys: () => toFootprint([key]),
+      options,
+      begin: (rest) => order.writing.note(key, kv.delete(key, rest))
+    }),
+  deleteRange: (options) =>
+    order.run({
+      findKeys: () => findCommandKeys(deleteRangeCommand(options)),
+      options,
+      begin: (rest) => kv.deleteRange(rest)
+    }),
+  txn: orderTxn(kv, order) as Service["txn"],
+  modify: (key, f, options?: CallOptions) =>
+    order.run({
+      isModify: true,
+      findKeys: () => toFootprint([key]),
+      options,
+      begin: (rest) => order.modifying.note(key, kv.modify(key, f, rest))
+    })
+})

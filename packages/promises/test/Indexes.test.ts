@@ -1,7 +1,7 @@
 /** Indexes with Standard Schemas, and beside jobs. The tests of core cover the lookups themselves. */
 import { assert, expectTypeOf, it, vi } from "vitest"
 import { z } from "zod"
-import { type DistKv, DistKvError, Op } from "../src/index.ts"
+import { type Collection, type DistKv, DistKvError, Guard, Op, type Queue, type SetOp } from "../src/index.ts"
 import { openForTest, rejection } from "./Stores.ts"
 
 const User = z.object({
@@ -55,8 +55,9 @@ it("a unique field counts as the schema reads it, also for update, op.set and a 
 
 it("an update brings an old spelling of an indexed field into the index, and a plain date may read as a Date", async () => {
   const kv = await openForTest()
-  await kv.set("users/a", JSON.stringify(user("ANN")))
   const users = openUsers(kv)
+  await users.index.byEmail.ready()
+  await kv.set("users/a", JSON.stringify(user("ANN")))
   await users.update("a", (same) => same)
   assert.strictEqual((await users.index.byEmail.get(["ann@example.com"]))?.key, "a")
   const Day = z.object({ day: z.iso.date().transform((day) => new Date(day)) })
@@ -87,14 +88,71 @@ it("a record that an index would not find by what it reads as is refused", async
   assert.deepStrictEqual((await timers.index.byTime.list()).entries.map(({ key }) => key), ["b"])
 })
 
-it("an old record that lacks a field with a default is in no index until it is written", async () => {
+// fails-with: op-carries-no-indexes, transaction-ignores-carried-indexes
+it.each<[string, (kv: DistKv, op: SetOp) => Promise<unknown>]>([
+  ["txn", (kv, op) => kv.txn({ if: [Guard.present("none")], else: [op] })],
+  ["a transaction", (kv, op) => kv.transaction((tx) => tx.add([op]))],
+  ["a job's commit", async (kv, op) => {
+    const queue = kv.queue("signups", { attempts: 1 })
+    await queue.add(1)
+    await new Promise((_, onError) => queue.work(({ commit }) => commit(op), { onError }))
+  }]
+])("an op that %s commits declares the unique index, and waits for it", async (_, commit) => {
   const kv = await openForTest()
-  await kv.set("users/a", JSON.stringify(user("ann")))
-  const users = openUsers(kv)
-  const countRed = async () => (await users.index.byTeam.list({ prefix: ["red"], count: true })).count
-  assert.deepStrictEqual([(await users.get("a"))?.team, await countRed()], ["red", 0])
-  await users.update("a", (old) => old)
-  assert.strictEqual(await countRed(), 1)
+  await kv.set("users/a", JSON.stringify({ ...user("ann"), team: "red" }))
+  const refusal = await rejection("InvalidRequest", commit(kv, openUsers(kv).op.set("b", user("ann"))))
+  assert.deepStrictEqual([refusal.duplicate, await kv.get("users/b")], [["email"], null])
+})
+
+it("a job whose index cannot be declared fails alone", async () => {
+  const kv = await openForTest()
+  await kv.set("users/a", JSON.stringify(user("ANN")))
+  const [users, queue, failures] = [openUsers(kv), kv.queue("signups", z.int(), { attempts: 1 }), new Array<unknown>()]
+  await queue.addMany([{ data: 0 }, { data: 1 }])
+  queue.work(({ commit, data }) => commit(data === 0 ? users.op.set("b", user("bob")) : Op.set("done", "")), {
+    concurrency: 2,
+    onError: (error) => void failures.push(error)
+  })
+  await vi.waitUntil(async () => failures.length > 0 && await kv.get("done") !== null, 20_000)
+  assert.match(failures.join(), /^[^,]*cannot be declared, because the record "users\/a" stores "email" otherwise/)
+})
+
+it("the types refuse a later field that may be null, and a default that the field cannot have", async () => {
+  const kv = await openForTest()
+  const Task = User.extend({ due: z.iso.date().nullable(), home: z.object({ city: z.string() }).optional() })
+  // @ts-expect-error The field may be null.
+  kv.collection("a/", Task, { indexes: { i: { on: ["email", "due"] } } })
+  // @ts-expect-error An object on its path may be missing.
+  kv.collection("a/", Task, { indexes: { i: { on: ["email", "home.city"] } } })
+  // @ts-expect-error There is no such team.
+  kv.collection("a/", Task, { indexes: { i: { on: [{ path: "team", default: "green" }] } } })
+  const { first, omit, stated } = kv.collection("tasks/", Task, {
+    indexes: {
+      first: { on: ["email", "due"], nulls: "first" },
+      omit: { on: ["email", "due"], nulls: "omit" },
+      stated: { on: ["due", { path: "team", default: "red" }, "since"] }
+    }
+  }).index
+  assert.isEmpty((await first.list({ prefix: ["a", null] })).entries)
+  assert.isEmpty((await stated.list({ prefix: ["2030-01-07", "blue"] })).entries)
+  // @ts-expect-error Such records are not in this index.
+  await rejection("InvalidRequest", omit.list({ prefix: ["a", null] }))
+})
+
+it("without a schema, the type of what is read has a string for each Date", async () => {
+  const kv = await openForTest()
+  type Visit = { readonly at: Date; readonly past: ReadonlyArray<{ at?: Date }>; readonly n: number }
+  const visits = kv.collection<Visit>("visits/")
+  await visits.set("a", { at: new Date(0), past: [], n: 0 })
+  await visits.update("a", (old) => ({ ...old, past: [{ at: old.at }, { at: new Date(1) }] }))
+  const read = (await visits.get("a"))!
+  expectTypeOf(read).toEqualTypeOf<
+    { readonly at: string; readonly past: ReadonlyArray<{ at?: string }>; readonly n: number }
+  >()
+  assert.strictEqual(read.past[1]?.at, "1970-01-01T00:00:00.001Z")
+  expectTypeOf(kv.queue<{ at: Date }>("q")).toEqualTypeOf<Queue<{ at: string }, { at: Date | string }>>()
+  expectTypeOf(kv.collection<Uint8Array>("b/", undefined, { format: "bytes" })).toEqualTypeOf<Collection<Uint8Array>>()
+  expectTypeOf(kv.collection("c/")).toEqualTypeOf<Collection<unknown>>()
 })
 
 it("of jobs that complete together, only the one whose commit makes a duplicate fails", async () => {

@@ -69,7 +69,8 @@ it("a check that refuses, hangs or is aborted fails only its own update", async 
 it("a value that was checked for an entry that has changed meanwhile is not written", async () => {
   const kv = await openForTest()
   await kv.set("a", "1")
-  const numbers = kv.collection("", checkWith((n) => n === 2 ? kv.set("a", "10") : true))
+  // A `set` through this store would wait for the update.
+  const numbers = kv.collection("", checkWith((n) => n === 2 ? kv.transaction((tx) => tx.set("a", "10")) : true))
   assert.strictEqual((await numbers.update("a", (n) => n + 1, patient)).value, 11)
 })
 

@@ -56,6 +56,8 @@ export class Attempt {
   readonly shown: Map<string, ReplacedValue> = new Map()
   /** The indexes of the collections that it has written to. */
   readonly preconditions: Set<Precondition> = new Set()
+  /** True if the function has got a value with marks, which its result may contain. */
+  hasMarks = false
   /** True once the function has returned. The code that it has left running may still read and write. */
   hasReturned = false
   isOver = false

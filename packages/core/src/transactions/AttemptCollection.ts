@@ -120,9 +120,11 @@ export class AttemptCollection<A, In> {
   }
 
   private show(entry: CollectionEntry<A>, bytes: Uint8Array): Effect.Effect<CollectionEntry<A>> {
-    const { attempt: { shown }, keys } = this
+    const { attempt, keys } = this
+    const { shown } = attempt
     const key = keys.toFull(entry.key)
     return Effect.mapEager(keys.show(bytes, entry.value), (replaced) => {
+      attempt.hasMarks ||= Boolean(replaced.reading?.baseline?.objects.size)
       // The function may have deleted the key, or read another value of it, while the codec waited.
       if (shown.has(key) && isSameBytes(shown.get(key)!.bytes, bytes)) shown.set(key, replaced)
       return entry

@@ -5,6 +5,7 @@
  * failed. So it takes effect once at most.
  */
 import { Clock, Effect, Exit } from "effect"
+import { removeMarks } from "../collections/fields/Marks.ts"
 import type { CallOptions } from "../DistKv.ts"
 import { DeadlineExceeded, InvalidRequest } from "../DistKvError.ts"
 import { checkTimeout } from "../requests/Checks.ts"
@@ -30,6 +31,11 @@ const late = (runs: number, { contested }: Turn): DeadlineExceeded =>
         `${contested === undefined ? "" : `, because ${contested} kept changing`}; nothing was changed`
   })
 
+const toResult = <A>({ hasMarks }: Attempt, value: A): A => {
+  if (hasMarks) removeMarks(value)
+  return value
+}
+
 const repeat = Effect.fnUntraced(function*<A, E, R>(
   kv: Store,
   body: (attempt: Attempt) => Effect.Effect<A, E, R>,
@@ -48,7 +54,7 @@ const repeat = Effect.fnUntraced(function*<A, E, R>(
     // All reads were of one revision, so an error or a result without writes needs no check.
     if (Exit.isFailure(exit)) return yield* exit
     yield* attempt.checkLateWrites()
-    if (attempt.writes.size + attempt.guards.length === 0) return exit.value
+    if (attempt.writes.size + attempt.guards.length === 0) return toResult(attempt, exit.value)
     if (attempt.preconditions.size > 0) yield* awaitPreconditions(attempt.preconditions, deadline.timeout())
     const commit = yield* prepareCommit(attempt)
     if ((yield* turn.awaitRivals(attempt, commit)) && attempt.reader.revision !== undefined) continue
@@ -58,7 +64,7 @@ const repeat = Effect.fnUntraced(function*<A, E, R>(
     const sendNow = () => turn.commit(commit, (whole) => sendCommit(kv, whole, deadline))
     const send = () => Effect.flatMapEager(attempt.checkLateWrites(), sendNow)
     const { revision, succeeded } = yield* repeatIfShed(deadline, send, () => turn.leaveLines())
-    if (succeeded) return exit.value
+    if (succeeded) return toResult(attempt, exit.value)
     yield* checkOwnGuards(kv, attempt.guards, deadline)
     yield* turn.afterConflict(attempt, revision)
   }

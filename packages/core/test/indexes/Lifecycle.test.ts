@@ -3,7 +3,8 @@ import { SimCluster } from "@distkv/simulator"
 import { sampleToken } from "@distkv/simulator/internal"
 import { followersOf, leaderOf } from "@distkv/simulator/internal/calls"
 import { assert, describe, it } from "@effect/vitest"
-import { Effect, Logger, Schema } from "effect"
+import { Context, Effect, Layer, Logger, Schema } from "effect"
+import { TestClock } from "effect/testing"
 import { findIndexStatuses } from "../../src/domain/indexes/IndexRequest.ts"
 import { Collection, DistKv, DistKvLayer, Op, Transaction, type Txn } from "../../src/index.ts"
 import { accessOf } from "../../src/service/access/Access.ts"
@@ -120,11 +121,52 @@ describe("during the filling", () => {
     return Effect.gen(function*() {
       const [kv, users] = [yield* DistKv, yield* makeUsers]
       yield* kv.setMany(["a", "a", "x".repeat(1024)].map((mail, n) => [`users/${n}`, JSON.stringify({ mail })]))
+      // A collection would refuse the overlong record, unless that is written while it declares the index.
+      yield* request({ action: "declare", prefix: "users/", on: ["mail"], unique: true })
       assert.match(yield* failure(users.index.byMail.get(["a"])), /share this value: "users\/0", "users\/1"\. Change/)
       assert.lengthOf((yield* users.index.byMail.list()).entries, 2)
       assert.match(warnings.join("\n"), /^.* but 1 of its older records repeat.*\n.* leaves out 1 of its older.*$/)
     }).pipe(Effect.provide(DistKvLayer.memory), Effect.provide(Logger.layer([logger])))
   })
+})
+
+describe("a restore", () => {
+  /** A service whose store is replaced by that of another cluster. */
+  const withTwoStores = Effect.gen(function*() {
+    const open = Effect.map(Layer.build(Layer.fresh(DistKvLayer.memory)), Context.get(DistKv))
+    const [first, second] = [yield* open, yield* open]
+    let current = first
+    const forward = <Name extends "txn" | "list" | "getMany" | "set">(name: Name) =>
+      ((...args: never) => (current[name] as (...args: never) => unknown)(...args)) as typeof first[Name]
+    const status = Effect.suspend(() =>
+      Effect.map(current.status, (own) => ({ ...own, clusterId: (current === first ? "a" : "b") as never }))
+    )
+    const kv = {
+      ...first,
+      txn: forward("txn"),
+      list: forward("list"),
+      getMany: forward("getMany"),
+      set: forward("set"),
+      status
+    }
+    return { second, kv, restore: () => void (current = second) }
+  })
+
+  // fails-with: ready-is-trusted-for-ever, restore-counts-as-a-drop
+  it.effect("makes a process declare its indexes again, before its next write", () =>
+    Effect.gen(function*() {
+      const { kv, restore, second } = yield* withTwoStores
+      const [users, plain] = yield* Effect.provideService(Effect.all([makeUsers, makePlain]), DistKv, kv)
+      yield* Effect.all([
+        users.set("a", { mail: "a" }),
+        plain.index.byMail.ready(),
+        second.set("users/b", '{"mail":"b"}')
+      ])
+      restore()
+      yield* TestClock.adjust(2000)
+      assert.match(yield* Effect.provideService(failure(users.set("twin", { mail: "b" })), DistKv, kv), /same value/)
+      assert.deepStrictEqual((yield* plain.index.byMail.list()).entries.map(({ key }) => key), ["b"])
+    }).pipe(Effect.provide(Logger.layer([]))))
 })
 
 describe("a drop", () => {

@@ -88,7 +88,7 @@ withStore("fields and values are typed by what is stored, and a date stands for 
   for (const ms of [1, 2, 3]) yield* issues.set(`i${ms}`, { ...issue(`s${ms}`, ms), votes: 8 + ms })
   const page = yield* byOwner.list({ prefix: ["ann"], from: new Date(2), to: DateTime.makeUnsafe(3) })
   assert.deepStrictEqual(keysOf(page), ["i2"])
-  assert.deepStrictEqual(keysOf(yield* byVotes.list({ from: "11" })), ["i3", "i1"])
+  assert.deepStrictEqual(keysOf(yield* byVotes.list({ prefix: ["11"] })), ["i3"])
   assert.strictEqual(Option.getOrThrow(yield* bySlug.get(["s3"])).value.votes, 11)
   assert.deepStrictEqual((yield* issues.getMany(["i1", "none"])).map(Option.isSome), [true, false])
   assert.deepStrictEqual([yield* issues.getMany([]), "get" in byOwner], [[], false])
@@ -125,18 +125,31 @@ withStore("a bad definition gets an error that names the cause", function*() {
     ["u/", { i: { on: ["a".repeat(1000)] } }, /too long/],
     ["u/", { i: { on, uniq: true } }, /unknown option "uniq"/],
     ["u/", { i: { on, unique: "yes" } }, /unique must be true or false/],
-    ["u/", Object.fromEntries([..."abcde"].map((name) => [name, { on: [name] }])), /at most 4 indexes/],
+    ["u/", { i: { on: ["a", "b"], nulls: "last" } }, /nulls must be "omit" or "first"/],
+    ["u/", { i: { on, nulls: "first" } }, /nulls concerns the fields after the first/],
+    ["u/", { i: { on: [{ path: "a" }] } }, /on\[0\] must be a path, or one with a default/],
+    ["u/", { i: { on: [{ path: "a", default: null }] } }, /one with a default that is a string/],
+    ["u/", { i: { on: [{ default: 1 }] } }, /on\[0\] must be the path of a field/],
+    ["u/", { i: { on: [{ path: "a", default: "x".repeat(1000) }] } }, /too long/],
+    ["u/", Object.fromEntries([..."abcdefghi"].map((name) => [name, { on: [name] }])), /at most 8 indexes/],
     ["u/", { i: { on } }, /need the format "json"/, "text"]
   ]
   for (const [prefix, indexes, message, format] of cases) {
     assert.match(yield* failure(Collection.make(prefix, Schema.String, { indexes: indexes as never, format })), message)
   }
-  yield* (yield* makeIssues).index.byVotes.ready()
-  const nested = yield* Collection.make("issues/a", Schema.Unknown, {
-    overlaps: true,
-    indexes: { a: { on: ["a"] }, b: { on: ["b"] } }
-  })
-  assert.match(yield* failure(Effect.all([nested.index.a.ready(), nested.index.b.ready()])), /4 indexes cover one key/)
+})
+
+withStore("a rollout can change all eight indexes of a collection, and no further one covers its keys", function*() {
+  const declare = (prefix: string, names: string) =>
+    Effect.flatMap(
+      Collection.make(prefix, Schema.Unknown, {
+        overlaps: true,
+        indexes: Object.fromEntries([...names].map((name) => [name, { on: [name] }]))
+      }),
+      ({ index }) => Effect.forEach(Object.values(index), (one) => one.ready())
+    )
+  yield* Effect.all([declare("u/", "abcdefgh"), declare("u/", "ijklmnop")])
+  assert.match(yield* failure(declare("u/a/", "q")), /at most 16 indexes cover one key/)
 })
 
 withStore("a bad lookup gets an error that names the cause", function*() {
@@ -151,6 +164,9 @@ withStore("a bad lookup gets an error that names the cause", function*() {
     [{ to: new Date(Number.NaN) }, /to must be/],
     [{ from: "x".repeat(1024) }, /longer than an entry/],
     [{ after: "i1" }, /after must be the next of an earlier page/],
+    [{ prefix: [null] }, /prefix\[0\] must be a string/],
+    [{ to: new Date(8.64e15) }, /a valid Date of the years 0 to 9999/],
+    [{ ordered: 0 }, /ordered must be true or false/],
     [{ limit: 1001 }, /from 1 to 1000/],
     [{ reverse: 1 }, /reverse must be true or false/],
     [{ keysOnly: true }, /unknown option "keysOnly"/],
@@ -174,7 +190,7 @@ withStore("a duplicate is refused by each way to write, and names no other recor
   for (const write of writes) {
     const error = yield* Effect.flip(write)
     assert.deepInclude<object>(error, { _tag: "InvalidRequest", applied: "no", duplicate: ["slug"] })
-    assert.match(error.message, /^another record .* "issues\/" on \["slug"\].*`distkv indexes --drop \d+`$/)
+    assert.match(error.message, /^another record .* "issues\/" on \["slug"\]$/)
     assert.notInclude(error.message, "secret")
   }
   const idempotencyKey = { ...yield* kv.openSession(), sequence: 1 }
@@ -201,6 +217,7 @@ withStore("a collection with indexes refuses a lease, and a raw record on one is
     Transaction.run((tx) => tx.collection(issues).set("a", issue("a"), { lease }))
   ]
   for (const write of writes) assert.include(yield* failure(write), "a record on a lease would be in none: use ttl")
+  yield* issues.index.bySlug.ready()
   yield* kv.set("issues/a", yield* issues.encode("a", issue("a")), { lease })
   yield* issues.set("b", issue("b"), { ttl: "1h" })
   assert.deepStrictEqual(keysOf(yield* issues.index.bySlug.list()), ["b"])
@@ -274,6 +291,23 @@ withStore("a transaction runs again after a phantom or a changed record, and loo
     Effect.andThen(tx.delete("issues/a"), tx.collection(issues).index.bySlug.get(["a"]))
   )
   assert.include(yield* failure(late), "look up first")
+})
+
+// fails-with: cursor-of-any-index
+withStore("the cursor of another index is refused", function*() {
+  const all = yield* Collection.make("r/", Schema.Unknown, { indexes: { a: { on: ["a"] }, b: { on: ["b"] } } })
+  for (const key of "xy") yield* all.set(key, { a: key, b: key })
+  const { next: after } = yield* all.index.a.list({ limit: 1 })
+  assert.deepStrictEqual(keysOf(yield* all.index.a.list({ after })), ["y"])
+  assert.match(yield* failure(all.index.b.list({ after })), /next of an earlier page of this index/)
+})
+
+// fails-with: page-takes-all-guards
+withStore("a transaction can write after it has read a full page", function*(kv) {
+  const all = yield* Collection.make("r/", Schema.Unknown, { indexes: { a: { on: ["a"] } } })
+  for (const part of "xy") yield* kv.setMany(Array.from({ length: 600 }, (_, n) => [`r/${part}${n}`, '{"a":1}']))
+  const page = yield* Transaction.run((tx) => Effect.tap(tx.collection(all).index.a.list(), () => tx.set("sum", "")))
+  assert.deepStrictEqual([page.entries.length, page.more], [997, true])
 })
 
 withStore("a transaction that began before the index was ready runs again", function*() {

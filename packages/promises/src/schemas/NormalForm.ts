@@ -10,8 +10,8 @@ import { Effect } from "effect"
 import { isDeepStrictEqual, types } from "node:util"
 import type { KnownInputs } from "./KnownInputs.ts"
 import { type Observation, observe } from "./Observation.ts"
-import { compare, type Difference, isSame, patch, type Path, toTree, type Tree } from "./Trees.ts"
-import type { Validate } from "./Validate.ts"
+import { compare, type Difference, isSame, patch, type Path, readAt, toTree, type Tree } from "./Trees.ts"
+import { tryReading, type Validate } from "./Validate.ts"
 
 /** Reads with a schema, and leaves its output as it is. */
 type Check = Validate<unknown>
@@ -131,6 +131,15 @@ class NormalForm {
     )
   }
 
+  /** Removes the derived fields that a loose schema would store, because they were read and handed back. */
+  removeDerived({ passesOn }: Observation): Effect.Effect<unknown> {
+    const passed = listFields(this.tree, passesOn)
+    return passed.length === 0 ? Effect.void : Effect.flatMapEager(
+      tryReading((input) => Effect.mapEager(this.check(input), (output) => toTree(output)), patch(this.tree, passed)),
+      (without) => this.apply(passed.filter(({ path }) => readAt(without?.tree, path) !== undefined), true)
+    )
+  }
+
   private readsTheSame(differences: ReadonlyArray<Difference>): Effect.Effect<boolean> {
     return Effect.matchEager(this.check(patch(this.tree, differences)), {
       onFailure: () => false,
@@ -182,8 +191,13 @@ export const toNormalForm = Effect.fnUntracedEager(function*(
   const form = new NormalForm(check, input, output)
   if (!known.hasAll(input) || form.listRemoved().length > 0) {
     const observation = yield* observe((observed) => Effect.mapEager(check(observed), (read) => toTree(read)), input)
-    if (yield* form.apply(form.listUnread(observation))) known.add(form.tree)
-    yield* form.applySome(groupFields(form.listDoubtful(observation, purpose)), purpose === "store")
+    const [unread, doubtful] = [form.listUnread(observation), form.listDoubtful(observation, purpose)]
+    yield* form.removeDerived(observation)
+    if (yield* form.apply(unread)) known.add(form.tree)
+    yield* form.applySome(
+      groupFields(doubtful.filter(({ path }) => readAt(form.tree, path) !== undefined)),
+      purpose === "store"
+    )
   }
   const converted = groupFields(form.listConverted())
   if (converted.length > 1) form.trialsLeft = Math.min(maxTrials, 3 + maxTrialLength / JSON.stringify(form.tree).length)

@@ -9,6 +9,8 @@ export interface Observation {
   readonly isComplete: boolean
   /** True if the schema has asked for this field, whether it is there or not. */
   readonly seeks: (path: Path) => boolean
+  /** True if it has asked for this field only after listing its object, as a loose schema does with unknown ones. */
+  readonly passesOn: (path: Path) => boolean
   /** True if it has listed the object of this field first, as a spread does. It then looks for fields in a copy. */
   readonly copies: (path: Path) => boolean
 }
@@ -16,6 +18,7 @@ export interface Observation {
 export const observe = (read: Read, input: Tree): Effect.Effect<Observation> => {
   const sought = new Map<Tree, Set<string | symbol>>()
   const copied = new Set<Tree>()
+  const soughtFirst = new Map<Tree, Set<string | symbol>>()
   const wrap = (tree: Tree): unknown => {
     if (Array.isArray(tree)) return tree.map(wrap)
     if (!isPlainObject(tree)) return tree
@@ -31,6 +34,7 @@ export const observe = (read: Read, input: Tree): Effect.Effect<Observation> => 
       getOwnPropertyDescriptor: note(Reflect.getOwnPropertyDescriptor),
       ownKeys: (target) => {
         if (!Object.keys(target).some((name) => names.has(name))) copied.add(tree)
+        if (!soughtFirst.has(tree)) soughtFirst.set(tree, new Set(names))
         return Reflect.ownKeys(target)
       }
     })
@@ -39,6 +43,7 @@ export const observe = (read: Read, input: Tree): Effect.Effect<Observation> => 
   return Effect.mapEager(tryReading(read, wrap(input)), (output) => ({
     isComplete: output !== null,
     seeks: (path) => sought.get(findParent(path))?.has(findName(path)) === true,
+    passesOn: (path) => soughtFirst.get(findParent(path))?.has(findName(path)) === false,
     copies: (path) => copied.has(findParent(path))
   }))
 }

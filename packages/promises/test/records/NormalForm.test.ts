@@ -1,5 +1,7 @@
 /** I234: a write stores a record as it reads. */
+import { Collection, DistKv as Core, DistKvLayer } from "@distkv/core"
 import { type } from "arktype"
+import { Effect, Layer, Logger, Schema } from "effect"
 import * as v from "valibot"
 import { assert, it } from "vitest"
 import { z } from "zod"
@@ -37,6 +39,15 @@ const junk = Object.fromEntries(Array.from({ length: 3000 }, (_, i) => [`junk${i
 it.each<[string, StandardSchema, unknown, unknown?]>([
   ["a removed and a trimmed field", name, { name: " A ", role: "admin" }, { name: "A" }],
   ["a loose object", name.loose(), { name: " A ", role: "admin" }, { name: "A", role: "admin" }],
+  ["a derived field that is handed back", z.looseObject({ secret: z.string() }).transform(decrypt), {
+    secret: "QQ==",
+    plain: "A",
+    other: 1
+  }, { secret: "QQ==", other: 1 }],
+  ["the same with ArkType", type({ secret: "string" }).pipe(decrypt), { secret: "QQ==", plain: "A" }, {
+    secret: "QQ=="
+  }],
+  ["a bigint", z.coerce.bigint().array(), [42, "042"], ["42", "42"]],
   ["a field that would be converted twice", name.extend({ s: toMs }), { name: " A", s: 5, x: 1 }, { name: "A", s: 5 }],
   ["a time with a zone", z.coerce.date().array(), ["2030-01-07T10:00+02:00"], ["2030-01-07T08:00:00.000Z"]],
   ["a number that reads as a Date", z.union([z.number().transform((ms) => new Date(ms)), z.string()]).array(), [0]],
@@ -142,4 +153,24 @@ it("the schema runs a few times for a record with 10,000 names that it converts"
     Object.fromEntries(Array.from({ length: 10_000 }, (_, i) => [`name${i}`, 1]))
   )
   assert.isAtMost(runs, 12)
+})
+
+// fails-with: result-keeps-its-marks, json-text-loses-fields
+it("the result of a transaction has no marks, and an update loses no field of JSON within a string", async () => {
+  const kv = await openForTest()
+  await kv.set("r/a", '{"home":{"name":"A","floor":3}}')
+  const text = Schema.fromJsonString(Schema.Struct({ name: Schema.String }))
+  const records = kv.collection("r/", z.object({ home: name }))
+  const read = await kv.transaction((tx) => tx.collection(records).get("a"))
+  assert.isEmpty(Object.getOwnPropertySymbols(read!.home))
+  const change = Effect.gen(function*() {
+    const texts = yield* Collection.make("r/", Schema.Struct({ text }))
+    yield* (yield* Core).set("r/a", JSON.stringify({ text: '{"name":"A","floor":3}' }))
+    yield* texts.update("a", (same) => same)
+    return yield* Effect.flip(texts.update("a", (old) => ({ text: { ...old.text, name: "B" } })))
+  })
+  const { message } = await Effect.runPromise(
+    Effect.provide(change, Layer.provide(DistKvLayer.memory, Logger.layer([])))
+  )
+  assert.include(message, 'it would lose the stored field "text.floor"')
 })

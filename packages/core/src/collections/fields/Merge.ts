@@ -5,7 +5,16 @@
  * Invariant (I250): a hidden field stays with its object. It goes only if the object is removed, or `lost` names it.
  */
 import { isPlainObject } from "../Json.ts"
-import { descend, findHidden, isObjectPlace, isPaired, isTidied, type Place, toGist } from "./Places.ts"
+import {
+  descend,
+  findHidden,
+  findHiddenInText,
+  isObjectPlace,
+  isPaired,
+  isTidied,
+  type Place,
+  toGist
+} from "./Places.ts"
 import { isSameJson, type Path, toCanonical, toPattern } from "./StoredJson.ts"
 
 type Json = Record<string, unknown>
@@ -67,6 +76,7 @@ export class Merge {
         return this.options.indexed.some((one) => isSameJson(one, path)) && isTidied(at) ? written : at.stored
       }
       if (Array.isArray(at.stored) && Array.isArray(at.known) && Array.isArray(written)) this.checkElements(at)
+      if (typeof written === "string") this.lost ??= findHiddenInText(at)
     }
     if (isPlainObject(written)) return this.mergeUnmarked(paired, written, path)
     return Array.isArray(written) ? this.mergeElements(paired, written, path) : written

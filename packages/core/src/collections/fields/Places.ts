@@ -1,5 +1,5 @@
 /** Compares a stored value with the form in which its schema knows it, part by part. */
-import { Predicate } from "effect"
+import { Predicate, Result } from "effect"
 import { isPlainObject } from "../Json.ts"
 import { isSameJson, listSteps, type Path, readAt, readField, toCanonical, toIsoTime } from "./StoredJson.ts"
 
@@ -69,4 +69,14 @@ export const findHidden = (place: Place): Path | undefined => {
     if (found !== undefined) return found
   }
   return undefined
+}
+
+/** The same for JSON that is stored as a string. Its objects carry no marks, so a change would lose the field. */
+export const findHiddenInText = ({ known, path, stored }: Place): Path | undefined => {
+  if (typeof stored !== "string" || typeof known !== "string" || stored === known) return undefined
+  const [storedJson, knownJson] = [stored, known].map((text) =>
+    Result.getOrNull(Result.try((): unknown => JSON.parse(text)))
+  )
+  const root = { path, stored: storedJson, known: knownJson }
+  return isPaired(root) ? [root, ...listObjects(root)].map(findHidden).find((found) => found !== undefined) : undefined
 }

@@ -67,8 +67,10 @@ export const findDisagreement = <A>(
       doubtful.filter((field) => compare(readIndexed(stored, field), readAt(view, field.path)) === verdict)
     const report = (field: IndexField | undefined): Disagreement | null =>
       field === undefined ? null : describe(field, stored, readAt(view, field.path))
-    const [[other], spelled] = [select("other"), isWritten ? [] : select("spelled")]
-    if (other !== undefined || spelled.length === 0 || normalize === undefined) return Effect.succeed(report(other))
+    const [[other], spelled] = [select("other"), select("spelled")]
+    // The view of a schema that encodes is what a write would store.
+    if (other !== undefined || normalize === undefined) return Effect.succeed(report(other ?? spelled[0]))
+    if (spelled.length === 0 || isWritten) return Effect.succeed(null)
     return Effect.mapEager(runCodec((read: A) => normalize(bytes, read), value), (written) => {
       const normal = parseRecord(written)
       return report(spelled.find((field) => readIndexed(normal, field) !== readIndexed(stored, field)))

@@ -5,6 +5,7 @@ import { ConfigProvider, Duration, Effect, Layer, Option } from "effect"
 import * as fs from "node:fs"
 import * as os from "node:os"
 import * as path from "node:path"
+import { visitors as frozenVisitors } from "../manual/frozen/users.ts"
 import { freePort } from "../workflow/Processes.ts"
 import { discoverWith } from "./discovery.ts"
 import { fruits } from "./keys.ts"
@@ -32,15 +33,18 @@ describe("distkv inside a service", () => {
       assert.isEmpty((yield* (yield* DistKv).list()).entries)
     }).pipe(Effect.provide(DistKvLayer.memory)))
 
-  it.live("the users are stored, updated and listed with their types", () =>
-    Effect.gen(function*() {
-      const { ann, entries } = yield* visitors
-      assert.instanceOf(Option.getOrThrow(ann).since, Date)
-      assert.deepStrictEqual(
-        entries.map(({ key, ttl, value }) => [key, value.visits, ttl]),
-        [["ann", 1, 3_600_000], ["bob", 0, undefined]]
-      )
-    }).pipe(Effect.provide(DistKvLayer.memory)))
+  it.live.each([visitors, frozenVisitors])(
+    "the users are stored, updated and listed with their types",
+    (example) =>
+      Effect.gen(function*() {
+        const { ann, entries } = yield* example
+        assert.instanceOf(Option.getOrThrow(ann).since, Date)
+        assert.deepStrictEqual(
+          entries.map(({ key, ttl, value }) => [key, value.visits, ttl]),
+          [["ann", 1, 3_600_000], ["bob", 0, undefined]]
+        )
+      }).pipe(Effect.provide(DistKvLayer.memory))
+  )
 
   it.live(
     "the server is found by its own discovery, and has entries, a status and a backup",

@@ -5,7 +5,7 @@ const User = Schema.Struct({ since: Schema.Date, visits: Schema.Int })
 
 export const visitors = Effect.gen(function*() {
   const kv = yield* DistKv
-  const users = yield* Collection.make("users/", User, { keepUnknownFields: true })
+  const users = yield* Collection.make("users/", User)
   const fresh = { since: new Date(), visits: 0 }
 
   yield* users.set("ann", fresh, { ttl: "1h" })

@@ -121,8 +121,8 @@ export class ModifyQueue {
   }
 
   /**
-   * Takes the first call, and the next ones while they have about as much time left, up to twice as much: a write ends at
-   * the first deadline, and then its outcome may be unknown to all. Calls that are taken already stay so.
+   * Takes the first call, and the next ones while they have about as much time left, up to twice as much: a write ends
+   * at the first deadline, and then its outcome may be unknown to all. Calls that are taken already stay so.
    */
   private take(): void {
     this.waiting = this.waiting.filter(({ isOver }) => !isOver)

@@ -1,10 +1,13 @@
 /** The calls that recipes are built on, and how recipes retry them. */
-import { Cause, Clock, Effect } from "effect"
+import { Cause, Effect } from "effect"
 import type { DistKv } from "../DistKv.ts"
 import type { ServiceError } from "../DistKvError.ts"
-import { maxTimerMs, monotonicMs } from "../domain/Milliseconds.ts"
+import { maxTimerMs } from "../domain/Milliseconds.ts"
+import { now } from "../requests/now.ts"
 import { warnSparingly } from "../requests/Warnings.ts"
 import { isTransient, retry, sleepUnlessStopped } from "./Retry.ts"
+
+export { now }
 
 export type Store = Pick<DistKv["Service"], "list" | "entries" | "txn" | "watch" | "leases" | "stopped">
 
@@ -20,9 +23,6 @@ const forwardTo = (kv: DistKv["Service"]): object =>
 /** A copy of a service with other calls. A user's wrapper may have the rest on its prototype, which a spread loses. */
 export const replaceCalls = (kv: DistKv["Service"], calls: Partial<DistKv["Service"]>): DistKv["Service"] =>
   Object.setPrototypeOf({ ...kv, ...calls }, forwardTo(kv))
-
-/** Milliseconds on the monotonic clock. */
-export const now: Effect.Effect<number> = Clock.clockWith((clock) => Effect.succeed(monotonicMs(clock)))
 
 /** Sleeps until a deadline, which may be postponed meanwhile. */
 export const sleepUntil = (deadline: () => number): Effect.Effect<void> =>

@@ -41,8 +41,8 @@ const explain = (error: TransactionError | Compacted): TransactionError =>
   error._tag === "Compacted" ? new OutcomeUnknown({ message: error.message }) : error
 
 /**
- * The store repeats a txn wherever that is safe, so this is one call with all the time that is left. It does not wait for
- * a `modify` of its keys, which may be waiting for this transaction's ticket.
+ * The store repeats a txn wherever that is safe, so this is one call with all the time that is left. It does not wait
+ * for a `modify` of its keys, which may be waiting for this transaction's ticket.
  */
 export const sendCommit = (
   kv: Store,

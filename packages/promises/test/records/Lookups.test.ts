@@ -108,7 +108,7 @@ class Rollout {
     await this.checkLookup(newer)
   }
 
-  /** An earlier release has stored inputs as they were given. Returns true if the index would have them as they read. */
+  /** An earlier release has stored inputs as they were given. True if the index would have them as they read. */
   private async storeOlderRecords(): Promise<boolean> {
     const { fields, index, prefix, random, records, store } = this
     let isAligned = true

@@ -75,21 +75,25 @@ layer(node, { excludeTestServices: true })("in a shell", (it) => {
     testLimitMs
   )
 
-  it.effect.runIf(isLinux)("run passes SIGUSR1 on after it has restarted with the options for V8", () =>
-    Effect.gen(function*() {
-      // A further descriptor, as the test's runner may have inherited one, would prevent that restart.
-      const output = yield* bash(
-        `for fd in $(ls /proc/$$/fd); do [ $fd -gt 2 ] && exec {fd}>&-; done
+  it.effect.runIf(isLinux)(
+    "run passes SIGUSR1 on after it has restarted with the options for V8",
+    () =>
+      Effect.gen(function*() {
+        // A further descriptor, as the test's runner may have inherited one, would prevent that restart.
+        const output = yield* bash(
+          `for fd in $(ls /proc/$$/fd); do [ $fd -gt 2 ] && exec {fd}>&-; done
          DISTKV_REDIS=127.0.0.1:0 distkv run --data-dir store -- '${process.execPath}' service.cjs 2> log &
          ${awaitFile("started")}; grep -c max-semi-space-size /proc/$!/cmdline; kill -USR1 $!; wait $!; echo $?`,
-        {
-          "service.cjs": `process.on("SIGUSR1", () => process.exit(42))
+          {
+            "service.cjs": `process.on("SIGUSR1", () => process.exit(42))
             require("node:fs").writeFileSync("started", "")
             setInterval(() => {}, 1000)`
-        }
-      )
-      assert.strictEqual(output, "1\n42\n")
-    }), testLimitMs)
+          }
+        )
+        assert.strictEqual(output, "1\n42\n")
+      }),
+    testLimitMs
+  )
 
   it.effect.runIf(hasOwnPids)(
     "watch opens no debugger at SIGUSR1, and ends at SIGTERM as process 1",

@@ -51,8 +51,8 @@ const describe = ({ path }: IndexField, stored: unknown, read: unknown): Disagre
 })
 
 /**
- * The first field that disagrees, or null. A spelling agrees only if a write would store the same one; `isWritten` tells
- * that a write has made these bytes. Returns an `Exit` if the codec does.
+ * The first field that disagrees, or null. A spelling agrees only if a write would store the same one; `isWritten`
+ * tells that a write has made these bytes. Returns an `Exit` if the codec does.
  */
 export const findDisagreement = <A>(
   { normalize, toView }: Reader<A>,

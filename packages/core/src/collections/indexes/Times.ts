@@ -1,4 +1,4 @@
-/** A `Date` in a lookup. The index has times as text, so its bound or value must be spelled as the records spell theirs. */
+/** A `Date` in a lookup. The index has times as text, so it must be spelled as the records spell theirs. */
 import { DateTime } from "effect"
 import type { IndexValue } from "../../domain/indexes/IndexKeys.ts"
 import { toIsoTime } from "../fields/StoredJson.ts"

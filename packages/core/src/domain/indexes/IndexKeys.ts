@@ -152,7 +152,7 @@ export const findRecordStart = (base: string, fields: number, entry: string): nu
   return start
 }
 
-/** The part of an entry that a unique index allows only once. Null if it has a null, which equals nothing, as in SQL. */
+/** The part of an entry that a unique index allows only once. Null if it has a null, which equals nothing. */
 export const findUniquePart = ({ base, fields }: IndexShape, entry: string): string | null => {
   const values = entry.slice(0, findRecordStart(base, fields.length, entry))
   return values.includes(`\0${encodedNull}`, base.length) ? null : values

@@ -1,7 +1,7 @@
 /** What the `op.set` of a collection takes along: its indexes, which whoever commits it declares and waits for. */
 import { Effect, Predicate } from "effect"
 import type { ReadError } from "../../DistKvError.ts"
-import { now } from "../../recipes/Store.ts"
+import { now } from "../now.ts"
 
 export interface Precondition {
   /** Begins what is missing, and tells whether a write can be sent at once. */

@@ -19,6 +19,7 @@ export type {
 } from "./collections/CollectionCalls.ts"
 export { Copier } from "./collections/Copy.ts"
 export { DecodeFailed } from "./collections/DecodeFailed.ts"
+export { toGist } from "./collections/fields/Places.ts"
 export type {
   CollectionIndex,
   CollectionIndexes,

@@ -152,6 +152,7 @@ it("without a schema, the type of what is read has a string for each Date", asyn
   assert.strictEqual(read.past[1]?.at, "1970-01-01T00:00:00.001Z")
   expectTypeOf(kv.queue<{ at: Date }>("q")).toEqualTypeOf<Queue<{ at: string }, { at: Date | string }>>()
   expectTypeOf(kv.collection<Uint8Array>("b/", undefined, { format: "bytes" })).toEqualTypeOf<Collection<Uint8Array>>()
+  await kv.collection<{ data: z.core.util.JSONType }>("any/").update("a", (old) => old, { initial: { data: [1] } })
   expectTypeOf(kv.collection("c/")).toEqualTypeOf<Collection<unknown>>()
 })
 

@@ -19,8 +19,12 @@ if ! _DISTKV_SHELL_CHANGES=$(NODE_OPTIONS='' "$lib/node" "$lib/probe.mjs" </dev/
 fi
 
 export _DISTKV_SHELL_CHANGES
-# The option blocks the signal for every handler, so a command after -- would never get it.
+# The option blocks the signal for every handler, so the command of these three would never get it.
 for word; do
-  if [ "$word" = -- ]; then exec "$lib/node" "$lib/start.mjs" "$@"; fi
+  case $word in
+    -*) ;;
+    run | lock | elect) exec "$lib/node" "$lib/start.mjs" "$@" ;;
+    *) break ;;
+  esac
 done
 exec "$lib/node" --disable-sigusr1 "$lib/start.mjs" "$@"

@@ -90,7 +90,7 @@ export const list = Effect.fnUntraced(function*<A, In>(
 /** A page of an index has its own `next`. */
 export const decodePage = Effect.fnUntraced(function*<A, In>(
   keys: Keyspace<A, In>,
-  page: ListResult & { readonly next?: string },
+  { positions: _, ...page }: ListResult & { readonly next?: string; readonly positions?: unknown },
   onInvalid: OnInvalid
 ): Effect.fn.Return<CollectionPage<A>, DecodeFailed> {
   const last = page.more && page.next === undefined ? page.entries.at(-1) : undefined

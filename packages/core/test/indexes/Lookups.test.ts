@@ -223,15 +223,45 @@ withStore("a collection with indexes refuses a lease, and a raw record on one is
   assert.deepStrictEqual(keysOf(yield* issues.index.bySlug.list()), ["b"])
 })
 
-withStore("a unique field that reads back as another string is refused, unless it encodes to the same", function*() {
+// fails-with: tidied-field-is-refused, omitted-default-agrees
+withStore("an indexed field is stored as it reads, also if the Schema does not encode it so", function*() {
   const lower = Schema.String.pipe(
     Schema.decode({ decode: SchemaGetter.toLowerCase(), encode: SchemaGetter.passthrough() })
   )
   const users = yield* Collection.make("users/", Schema.Struct({ mail: lower, pin: Schema.StringFromBase64 }), {
     indexes: { byMail: { on: ["mail"], unique: true }, byPin: { on: ["pin"], unique: true } }
   })
-  assert.match(yield* failure(users.set("a", { mail: "Ann", pin: "1" })), /indexed field "mail" cannot be stored/)
-  yield* users.set("a", { mail: "ann", pin: "1" })
+  yield* users.set("a", { mail: "Ann", pin: "1" })
+  assert.match(yield* failure(users.set("b", { mail: "ANN", pin: "2" })), /same value/)
+  assert.deepStrictEqual(keysOf(yield* users.index.byMail.list({ prefix: ["aNN"] })), ["a"])
+  const twice = Schema.Finite.pipe(
+    Schema.decode({ decode: SchemaGetter.transform((n) => 2 * n), encode: SchemaGetter.passthrough() })
+  )
+  const doubled = yield* Collection.make("doubled/", Schema.Struct({ mail: lower, twice }), {
+    indexes: { i: { on: ["mail"] } }
+  })
+  assert.match(yield* failure(doubled.set("a", { mail: "Ann", twice: 1 })), /indexed field "mail" cannot be stored/)
+  const plan = Schema.String.pipe(Schema.withDecodingDefaultKey(Effect.succeed("free"), { encodingStrategy: "omit" }))
+  const plans = yield* Collection.make("plans/", Schema.Struct({ plan }), { indexes: { byPlan: { on: ["plan"] } } })
+  assert.match(yield* failure(plans.set("a", { plan: "free" })), /\{ path: "plan", default: "free" \}/)
+})
+
+withStore("the types refuse the order of a bigint, and an Option in a later field", function*() {
+  const Order = Schema.Struct({
+    owner: Schema.String,
+    cents: Schema.BigInt,
+    due: Schema.OptionFromOptionalKey(Schema.String)
+  })
+  const orders = yield* Collection.make("orders/", Order, { indexes: { byOwner: { on: ["owner", "cents"] } } })
+  yield* orders.set("a", { owner: "ann", cents: 9n, due: Option.none() })
+  assert.deepStrictEqual(keysOf(yield* orders.index.byOwner.list({ prefix: ["ann"], ordered: false })), ["a"])
+  assert.deepStrictEqual(keysOf(yield* orders.index.byOwner.list({ prefix: ["ann", "9"] })), ["a"])
+  // @ts-expect-error The page would be in the order of the numerals.
+  assert.match(yield* failure(orders.index.byOwner.list({ prefix: ["ann"] })), /pass ordered: false/)
+  // @ts-expect-error The range would be one of numerals.
+  assert.match(yield* failure(orders.index.byOwner.list({ prefix: ["ann"], to: "10", ordered: false })), /to bound it/)
+  // @ts-expect-error The field may be missing.
+  void Collection.make("x/", Order, { indexes: { a: { on: ["owner", "due"] } } })
 })
 
 withStore(

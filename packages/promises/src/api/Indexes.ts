@@ -31,7 +31,8 @@ type FieldAt<Stored, Path> = unknown extends Stored ? unknown
 /** True, or in a union with it, if the type lets the field or an object on its path be `Empty`. */
 type MayBe<Empty, Type, Path> = unknown extends Type ? false
   : Type extends Empty ? true
-  : Path extends keyof Type ? unknown extends Type[Path] ? false : [Type[Path] & Empty] extends [never] ? false : true
+  : Path extends keyof Type ?
+    unknown extends Type[Path] ? false : [Extract<Type[Path], Empty>] extends [never] ? false : true
   : Path extends `${infer Name extends keyof Type & string}.${infer Rest}` ? MayBe<Empty, Type[Name], Rest>
   : false
 

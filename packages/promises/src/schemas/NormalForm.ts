@@ -5,7 +5,7 @@
  *
  * Invariant (I234): the normal form reads exactly as the input does. Each change is tried before it is made.
  */
-import { describeJsonLoss, isPlainObject } from "@distkv/core/internal/contract"
+import { describeJsonLoss, isPlainObject, toGist } from "@distkv/core/internal/contract"
 import { Effect } from "effect"
 import { isDeepStrictEqual, types } from "node:util"
 import type { KnownInputs } from "./KnownInputs.ts"
@@ -63,6 +63,11 @@ const listFields = (tree: Tree, isWanted: (path: Path) => boolean, above: Path =
       return isWanted(path) ? [{ path, from, to: undefined }] : listFields(from, isWanted, path)
     })
 
+const listTexts = (from: Tree, path: Path): ReadonlyArray<Difference> =>
+  typeof from === "string"
+    ? [{ path, from, to: undefined }]
+    : Object.entries(isPlainObject(from) ? from : {}).flatMap(([name, part]) => listTexts(part, [...path, name]))
+
 const listNames = (tree: Tree): ReadonlyArray<string> =>
   typeof tree === "object" && tree !== null
     ? [...Array.isArray(tree) ? [] : Object.keys(tree), ...Object.values(tree).flatMap(listNames)]
@@ -104,6 +109,17 @@ class NormalForm {
         describeJsonLoss(to) === undefined && !hasInstance(readOwn(this.output, path)) &&
         isSame(toTree(readOwn(this.output, path)), to) && !addsNames(from, to)
     ).map((one) => typeof one.to === "bigint" ? { ...one, to: String(one.to) } : one)
+  }
+
+  /** The given texts that the output has under another name, trimmed or in another case. */
+  listRenamed(): ReadonlyArray<Difference> {
+    const all = compare(this.tree, this.outputTree)
+    const added = new Map(
+      all.flatMap(({ from, to }) => from === undefined ? listTexts(to, []) : []).map(({ from }) => [toGist(from), from])
+    )
+    return all.flatMap(({ from, path, to }) => to === undefined ? listTexts(from, path) : [])
+      .map((one) => ({ ...one, to: added.get(toGist(one.from)) }))
+      .filter(({ from, to }) => to !== undefined && to !== from)
   }
 
   /** The given fields that the output lacks. */
@@ -199,7 +215,7 @@ export const toNormalForm = Effect.fnUntracedEager(function*(
       purpose === "store"
     )
   }
-  const converted = groupFields(form.listConverted())
+  const converted = groupFields([...form.listConverted(), ...form.listRenamed()])
   if (converted.length > 1) form.trialsLeft = Math.min(maxTrials, 3 + maxTrialLength / JSON.stringify(form.tree).length)
   yield* form.applySome(converted)
   return form.tree

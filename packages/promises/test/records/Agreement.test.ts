@@ -87,6 +87,37 @@ it("numerals that read as text keep their order, also below another name, and a 
   assert.match(await refusal(records.set("twin", { a: 42 })), /same value/)
 })
 
+// fails-with: value-is-sought-as-given, fallback-is-sought, bound-of-another-type
+it("a lookup takes a value as a write does, but not a fallback for it", async () => {
+  const cases: ReadonlyArray<readonly [z.ZodType, ReadonlyArray<unknown>]> = [
+    [z.email().toLowerCase(), ["Ann@x.com", "Bob@x.com"]],
+    [z.coerce.number().int(), ["9", "10"]],
+    [z.coerce.date(), [1e12, 3e12]],
+    [z.coerce.date(), ["2030-01-07", "2030-01-07T10:00:00+02:00"]],
+    [z.iso.datetime().transform((time) => new Date(time)), ["2030-01-07T10:00:00Z", "2030-01-07T11:00:00Z"]]
+  ]
+  for (const [place, [field, values]] of cases.entries()) {
+    const [{ byA }, [low, high]] = [await openWith(field, values), values as ReadonlyArray<string>]
+    assert.deepStrictEqual([(await byA.get([low!]))?.key, (await byA.get([high!]))?.key], ["0", "1"])
+    if (place === 0) continue
+    assert.deepStrictEqual([await listKeys(byA.list({ to: high })), await listKeys(byA.list({ from: high }))], [
+      "0",
+      "1"
+    ])
+    if (place === 1) assert.include(await refusal(byA.list({ to: "9.5" })), 'has a number in "a", so the bound must')
+  }
+  assert.isNull(await (await openWith(z.enum(["free", "pro"]).catch("free"), ["free"])).byA.get(["team"]))
+})
+
+// fails-with: renamed-field-is-stored-as-given
+it("a field that the schema renames is unique as it reads", async () => {
+  const User = z.object({ e_mail: z.email().toLowerCase() }).transform((user) => ({ email: user.e_mail }))
+  const users = (await openForTest()).collection("users/", User, { indexes: { i: { on: ["e_mail"], unique: true } } })
+  await users.set("a", { e_mail: "Ann@x.com" })
+  assert.include(await refusal(users.set("b", { e_mail: "ANN@x.com" })), "same value")
+  assert.strictEqual((await users.index.i.get(["aNN@x.com"]))?.key, "a")
+})
+
 const start = Date.UTC(2030, 0, 1)
 const day = 86_400_000
 

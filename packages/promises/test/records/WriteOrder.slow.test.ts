@@ -2,9 +2,9 @@
 import { makePrng } from "@distkv/simulator"
 import { assert, it } from "vitest"
 import { z } from "zod"
-import { type DistKv, Op } from "../../src/index.ts"
+import { type DistKv, Guard, Op } from "../../src/index.ts"
 import { forEachKind } from "../Kinds.ts"
-import { rejection } from "../Stores.ts"
+import { makeDirectory, openForTest, quick, rejection } from "../Stores.ts"
 
 const Log = z.object({ id: z.string(), log: z.string() })
 const timeout = "1m"
@@ -84,12 +84,28 @@ forEachKind((store) => {
   })
 
   // fails-with: commit-waits-for-a-modify
-  it("a transaction commits while an update of its key waits", async () => {
+  it("a transaction, and a txn that only guards the key, commit while an update of it waits", async () => {
     const [kv, gate] = [store(), Promise.withResolvers<boolean>()]
     await kv.set("turns/a", "1")
     const update = kv.collection("turns/", z.int().refine(() => gate.promise)).update("a", (n) => n * 2, { timeout })
     await kv.transaction((tx) => tx.set("turns/a", "5"), { timeout: "20s" })
+    await kv.txn({ if: [Guard.present("turns/a")], then: [Op.set("turns/b", "")] }, { timeout: "20s" })
     gate.resolve(true)
     assert.strictEqual((await update).value, 10)
   }, 60_000)
 })
+
+// fails-with: write-passes-all-orders
+it("a write that has waited in one handle of a directory stays behind one that waits for another handle", async () => {
+  const options = { ...quick, dataDir: makeDirectory(), shared: true }
+  const [a, b] = [await openForTest(options), await openForTest(options)]
+  const [gate, checked] = [Promise.withResolvers<boolean>(), Promise.withResolvers<void>()]
+  const update = b.collection("n/", z.int().refine(() => gate.promise)).update("a", (n) => n, { initial: 0, timeout })
+  const late = a.collection("n/", z.int().refine(async () => checked.resolve() === undefined))
+  const writes = [update, a.set("n/a", "1", { timeout }), late.set("a", 2, { timeout })]
+  await checked.promise
+  await a.set("other", "", { timeout })
+  gate.resolve(true)
+  await Promise.all(writes)
+  assert.strictEqual(await late.get("a"), 2)
+}, 120_000)

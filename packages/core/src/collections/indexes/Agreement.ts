@@ -15,7 +15,7 @@ import {
 import { type Codec, runCodec } from "../Codec.ts"
 import { readAt, toIsoTime } from "../fields/StoredJson.ts"
 
-export type Reader<A> = Pick<Codec<A>, "decode" | "normalize" | "toView">
+export type Reader<A> = Codec<A, unknown>
 
 export interface Reading<A> {
   readonly bytes: Uint8Array
@@ -63,15 +63,18 @@ export const findDisagreement = <A>(
   const doubtful = fields.filter((field) => !showsIndexed(readIndexed(stored, field), readAt(value, field.path)))
   if (toView === undefined || doubtful.length === 0) return Effect.succeed(null)
   return Effect.flatMapEager(runCodec(toView, value), (view) => {
+    // A schema that encodes may leave out a default.
+    const read = ({ path }: IndexField): unknown =>
+      readAt(readField(stored, path) === undefined && readAt(view, path) === undefined ? value : view, path)
     const select = (verdict: string): ReadonlyArray<IndexField> =>
-      doubtful.filter((field) => compare(readIndexed(stored, field), readAt(view, field.path)) === verdict)
+      doubtful.filter((field) => compare(readIndexed(stored, field), read(field)) === verdict)
     const report = (field: IndexField | undefined): Disagreement | null =>
-      field === undefined ? null : describe(field, stored, readAt(view, field.path))
+      field === undefined ? null : describe(field, stored, read(field))
     const [[other], spelled] = [select("other"), select("spelled")]
     // The view of a schema that encodes is what a write would store.
     if (other !== undefined || normalize === undefined) return Effect.succeed(report(other ?? spelled[0]))
     if (spelled.length === 0 || isWritten) return Effect.succeed(null)
-    return Effect.mapEager(runCodec((read: A) => normalize(bytes, read), value), (written) => {
+    return Effect.mapEager(runCodec((own: A) => normalize(bytes, own), value), (written) => {
       const normal = parseRecord(written)
       return report(spelled.find((field) => readIndexed(normal, field) !== readIndexed(stored, field)))
     })
@@ -84,8 +87,9 @@ export const migration: string = "migrate the records first: update each through
 /** Continues the sentence "the record … ". */
 export const explainDisagreement = ({ path, readDefault }: Disagreement): string =>
   readDefault === undefined
-    ? `stores ${JSON.stringify(path)} otherwise than it reads, so the index would miss or misplace it; ${migration}`
-    : `lacks ${JSON.stringify(path)}, which reads as a default. State that in the index, as ` +
+    ? `stores ${JSON.stringify(path)} otherwise than it reads, so the index would miss or misplace it. Unless a ` +
+      `newer version has written that value, ${migration}`
+    : `lacks ${JSON.stringify(path)}, which reads as a default. If that is constant, state it in the index, as ` +
       `{ path: ${JSON.stringify(path)}, default: ${JSON.stringify(readDefault)} }, or ${migration}`
 
 /** Continues the same sentence, if a record is left out of the index only for a later field. Otherwise null. */

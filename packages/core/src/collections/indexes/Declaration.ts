@@ -17,6 +17,7 @@
 import { Clock, Duration, Effect, Exit, Result } from "effect"
 import type { DistKv } from "../../DistKv.ts"
 import { DeadlineExceeded, InvalidRequest, type ReadError, type ServiceError } from "../../DistKvError.ts"
+import type { Entry } from "../../domain/Entry.ts"
 import { describeIndex, type IndexSpec, type IndexStatus, isSameSpec } from "../../domain/indexes/Definition.ts"
 import { findIndexStatuses, type IndexRequest } from "../../domain/indexes/IndexRequest.ts"
 import { toCopyKey } from "../../domain/indexes/Layout.ts"
@@ -48,6 +49,8 @@ const backgroundPauseMs = 5000
 const backgroundShare = 0.05
 /** A restore takes longer than this. Writes ask again in the background after half of it, and then need not wait. */
 const trustMs = 2000
+/** A restored cluster takes its revision from the clock, which is further ahead than this. It may have the index too. */
+const restoredRevisions = 100_000
 
 /** Lookups have no errors of writes. A declaration that has failed can be repeated, whatever its outcome. */
 const toReadError = (spec: IndexSpec, error: ServiceError): ReadError => {
@@ -65,10 +68,13 @@ const stores = new WeakMap<object, Map<string, Declaration>>()
 export class Declaration {
   readonly spec: IndexSpec
   ready: ReadyIndex | null = null
+  /** A record in which lookups try how the schema spells a value (`Sampling.ts`). */
+  sample: Entry | undefined
   /** When the store has last told that it is ready; infinite once writes do not wait for it at all. */
   private confirmedAt = Number.NEGATIVE_INFINITY
   /** The cluster that has told `status`. */
   private clusterId: string | null = null
+  private revision = 0
   private readonly olderRecords = new OlderRecords()
   /** The last state that the store has told. Once there is one, a missing index has been dropped. */
   private status: IndexStatus | null = null
@@ -187,7 +193,9 @@ export class Declaration {
       this.confirmedAt = Infinity
       return yield* invalid(`${describeIndex(spec)} has been dropped; to declare it again, restart this process`)
     }
-    if (status.id !== this.status?.id) this.clusterId = yield* readCluster
+    const mayHaveMoved = status.id !== this.status?.id || Math.abs(revision - this.revision) > restoredRevisions
+    if (mayHaveMoved) this.clusterId = yield* readCluster
+    this.revision = revision
     this.status = status
     return status.state === "ready" ? { id: status.id, revision } : null
   })

@@ -44,7 +44,8 @@ type FieldAt<Stored, Path> = unknown extends Stored ? unknown
 /** True, or in a union with it, if the type lets the field or an object on its path be `Empty`. */
 type MayBe<Empty, Type, Path> = unknown extends Type ? false
   : Type extends Empty ? true
-  : Path extends keyof Type ? unknown extends Type[Path] ? false : [Type[Path] & Empty] extends [never] ? false : true
+  : Path extends keyof Type ?
+    unknown extends Type[Path] ? false : [Extract<Type[Path], Empty>] extends [never] ? false : true
   : Path extends `${infer Name extends keyof Type & string}.${infer Rest}` ? MayBe<Empty, Type[Name], Rest>
   : false
 
@@ -59,7 +60,7 @@ type Field<Stored, Path = FieldPath<Stored>> = Path extends unknown ? Path | Wit
 /** A field that has a value in every record. */
 type FullField<Stored, Read, Path = FieldPath<Stored>> = Path extends unknown
   ? true extends MayBe<null, Stored, Path> | MayBe<null, Read, Path> ? never
-  : (true extends MayBe<undefined, Read, Path> ? never : Path) | WithDefault<Stored, Path>
+  : (true extends MayBe<undefined | Option.None<unknown>, Read, Path> ? never : Path) | WithDefault<Stored, Path>
   : never
 
 type LookupValues<Stored, Fields, Null> = {

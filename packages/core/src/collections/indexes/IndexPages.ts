@@ -24,6 +24,8 @@ export interface PageReads {
 /** Its entries are the records. */
 export interface RecordPage extends ListResult {
   readonly next?: string
+  /** For each record, the key of its entry without the base. */
+  readonly positions: ReadonlyArray<string>
 }
 
 /** At the revision of the read, the index with that id was not ready. `readyId` is that of one that was. */
@@ -72,8 +74,8 @@ export const readPage = Effect.fnUntraced(function*(
   const entries = records.filter((record) => record !== null)
   if (entries.length < records.length) return yield* Effect.die(new Error(`${describeIndex(spec)} has a stray entry`))
   const more = page.more || entries.length < keys.length
-  const next = more ? toCursor(spec, page.entries[entries.length - 1]!.key.slice(base.length)) : undefined
-  return { ...page, entries, more, ...next !== undefined && { next } }
+  const positions = entries.map((_, place) => page.entries[place]!.key.slice(base.length))
+  return { ...page, entries, positions, more, ...more && { next: toCursor(spec, positions.at(-1)!) } }
 })
 
 /** Fails if the page of a `get` has several records. */

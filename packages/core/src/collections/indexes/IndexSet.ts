@@ -7,8 +7,8 @@ import { type IndexField, isTooDeep, parseRecord } from "../../domain/indexes/In
 import { now } from "../../recipes/Store.ts"
 import { type Checked } from "../../requests/Checks.ts"
 import type { Precondition } from "../../requests/order/Preconditions.ts"
-import { runCodec } from "../Codec.ts"
-import { explainNull, findDisagreement, type Reader } from "./Agreement.ts"
+import { type Codec, runCodec } from "../Codec.ts"
+import { type Disagreement, explainDisagreement, explainNull, findDisagreement, type Reader } from "./Agreement.ts"
 import { Declaration } from "./Declaration.ts"
 import { checkDefinitions } from "./Definitions.ts"
 import { type IndexSource, tooDeep } from "./OlderRecords.ts"
@@ -35,7 +35,12 @@ export class IndexSet implements Precondition {
   }
 
   /** Null if there are no definitions. */
-  static make<A>(kv: DistKv["Service"], prefix: string, given: unknown, codec: Reader<A>): Checked<IndexSet | null> {
+  static make<A, In>(
+    kv: DistKv["Service"],
+    prefix: string,
+    given: unknown,
+    codec: Codec<A, In>
+  ): Checked<IndexSet | null> {
     const definitions = checkDefinitions(prefix, given)
     if (definitions instanceof InvalidRequest) return definitions
     const named = Array.from(definitions, ([name, { refusesNulls, spec }]): [string, OwnIndex] => {
@@ -72,8 +77,11 @@ export class IndexSet implements Precondition {
     }
   })
 
-  /** Fails if an index would not find this record by what it reads as. Returns an `Exit` if the codec does. */
-  checkRecord(bytes: Uint8Array): Effect.Effect<Uint8Array, string> {
+  /** The bytes to store. Fails if an index would not find them by what they read as. It is an `Exit` if the codec's is. */
+  checkRecord(
+    bytes: Uint8Array,
+    untidy?: { readonly path: string; readonly value: unknown }
+  ): Effect.Effect<Uint8Array, string> {
     const stored = parseRecord(bytes)
     if (stored === undefined && isTooDeep(bytes)) return Exit.fail(`it ${tooDeep}`)
     for (const [name, { fields, refusesNulls }] of this.byName) {
@@ -82,15 +90,23 @@ export class IndexSet implements Precondition {
     }
     const { codec } = this.all[0]!
     if (codec.toView === undefined) return Exit.succeed(bytes)
-    const found = Effect.flatMapEager(
-      runCodec(codec.decode, bytes),
-      (value) => findDisagreement(codec, this.fields, { bytes, stored, value }, true)
-    )
-    return Effect.flatMapEager(found, (field) =>
-      field === null ? Exit.succeed(bytes) : Exit.fail(
-        `the indexed field ${JSON.stringify(field.path)} cannot be stored as it reads, and an index has what is ` +
-          "stored. Convert the field before the write or after the read, instead of in the schema"
-      ))
+    const judge = (value: unknown, found: Disagreement | null): Effect.Effect<Uint8Array, string> => {
+      if (found === null && (untidy === undefined || codec.isSame!(untidy.value, value))) return Exit.succeed(bytes)
+      if (found?.readDefault !== undefined) return Exit.fail(`it ${explainDisagreement(found)}`)
+      // A schema that encodes may tidy a field only when it decodes. What it has read is then written instead.
+      if (untidy === undefined && codec.normalize === undefined) {
+        const { path } = found!
+        return Effect.flatMapEager(runCodec(codec.encode, value), (tidied) => this.checkRecord(tidied, { path, value }))
+      }
+      return Exit.fail(
+        `the indexed field ${JSON.stringify((untidy ?? found)!.path)} cannot be stored as it reads, and an index has ` +
+          "what is stored. Convert the field before the write or after the read, instead of in the schema"
+      )
+    }
+    return Effect.flatMapEager(runCodec(codec.decode, bytes), (value) => {
+      const finding = findDisagreement(codec, this.fields, { bytes, stored, value }, true)
+      return Effect.flatMapEager(finding, (found) => judge(value, found))
+    })
   }
 
   private startDue(at: number, isWrite: boolean): Effect.Effect<void> {

@@ -1,25 +1,16 @@
-/**
- * Makes a lookup right, or refuses it: the index must order each field as it reads, and spell times as the lookup does.
- *
- * No schema tells how its fields are stored, so the records do. If a range has none, it may be empty only because they
- * sort elsewhere. The last record beside it then serves as the sample.
- */
+/** Refuses a lookup that has met a record which the index misplaces: by its value, or in the order of its field. */
 import { Effect, Predicate } from "effect"
-import type { Compacted, InvalidRequest, ReadError } from "../../DistKvError.ts"
-import type { Entry } from "../../domain/Entry.ts"
+import type { InvalidRequest } from "../../DistKvError.ts"
 import { describeIndex } from "../../domain/indexes/Definition.ts"
-import { type IndexValue, parseRecord, readIndexed } from "../../domain/indexes/IndexKeys.ts"
+import { encodeValue, type IndexValue, isIndexValue, parseRecord, readIndexed } from "../../domain/indexes/IndexKeys.ts"
 import { invalid } from "../../requests/Checks.ts"
-import { runCodec } from "../Codec.ts"
 import type { CollectionEntry } from "../CollectionCalls.ts"
 import { readAt, toIsoTime } from "../fields/StoredJson.ts"
 import { explainDisagreement, findDisagreement, type Reading } from "./Agreement.ts"
 import type { RecordPage } from "./IndexPages.ts"
-import { type IndexQuery, type Lookup, toIndexQuery } from "./IndexQuery.ts"
+import type { Lookup } from "./IndexQuery.ts"
 import type { OwnIndex } from "./IndexSet.ts"
 import { isIsoTime, Time } from "./Times.ts"
-
-export type ReadPage = (query: IndexQuery) => Effect.Effect<RecordPage, ReadError | Compacted>
 
 /** A numeral, a time with an offset or a zone, or one beyond the year 9999. */
 const otherOrder = /^[-+]?(\d+\.?\d*|\.\d+)(e[-+]?\d+)?$|^\d{4}-\d\d-\d\dT[\d:.]+(Z\[|[-+]\d\d)|^[-+]\d{6}-/i
@@ -29,23 +20,23 @@ const hasText = (value: unknown, text: string, seen = new Set<unknown>()): boole
   (Predicate.isObjectKeyword(value) && !seen.has(value) && seen.add(value).size > 0 &&
     Object.values(value).some((part) => hasText(part, text, seen)))
 
-const isBounded = ({ from, to }: Lookup): boolean => from !== undefined || to !== undefined
+export const isBounded = ({ from, to }: Lookup): boolean => from !== undefined || to !== undefined
 
-/** The fields for which the lookup has a `Date`. */
-const listTimed = ({ from, prefix, to }: Lookup): ReadonlyArray<number> =>
-  [...prefix, from instanceof Time ? from : to].flatMap((value, place) => value instanceof Time ? place : [])
-
-const refuse = ({ spec }: OwnIndex, key: string, flaw: string): InvalidRequest =>
+export const refuse = ({ spec }: OwnIndex, key: string, flaw: string): InvalidRequest =>
   invalid(`a lookup in ${describeIndex(spec)} has met the record ${JSON.stringify(key)}, which ${flaw}`)
 
-const explainTime = (path: string, stored: IndexValue): string =>
+export const explainTime = (path: string, stored: IndexValue): string =>
   `has ${JSON.stringify(path)} in a form that a Date cannot be compared with. ` +
   (typeof stored === "number"
     ? "Pass a number instead"
     : "Store all times in UTC and with one precision, as z.coerce.date() does, or pass a string instead")
 
 /** If the schema has renamed the field, its text is sought in the whole value. */
-const explainOrder = ({ fields }: OwnIndex, lookup: Lookup, { stored, value }: Reading<unknown>): string | null => {
+export const explainOrder = (
+  { fields }: OwnIndex,
+  lookup: Lookup,
+  { stored, value }: Reading<unknown>
+): string | null => {
   const first = lookup.prefix.length
   const ordering = fields.slice(first, lookup.isOrdered ? undefined : first + Number(isBounded(lookup)))
   const field = ordering.find((one) => {
@@ -72,52 +63,33 @@ const explainBound = ({ fields }: OwnIndex, { from, prefix, to }: Lookup, stored
   return isInside ? null : explainTime(field.path.join("."), text)
 }
 
-/** A sample that the schema cannot read tells nothing about the order. */
-const checkSampleOrder = (index: OwnIndex, lookup: Lookup, sample: Entry): Effect.Effect<void, InvalidRequest> =>
-  Effect.matchEffect(runCodec(index.codec.decode, sample.value), {
-    onFailure: () => Effect.void,
-    onSuccess: (value) => {
-      const reading = { bytes: sample.value, stored: parseRecord(sample.value), value }
-      const flaw = explainOrder(index, { ...lookup, isOrdered: false }, reading)
-      return flaw === null ? Effect.void : Effect.fail(refuse(index, sample.key, flaw))
-    }
-  })
-
-/** Reads the page of a lookup. `readSample` reads apart from a transaction, for which the sample is no input. */
-export const readRightPage = Effect.fnUntraced(function*(
-  index: OwnIndex,
-  lookup: Lookup,
-  read: ReadPage,
-  readSample: ReadPage
-): Effect.fn.Return<RecordPage, ReadError | Compacted> {
-  const [query, timed] = [toIndexQuery(lookup), listTimed(lookup)]
-  const page = yield* read(query)
-  if (timed.length === 0 && (page.entries.length > 0 || !isBounded(lookup))) return page
-  const beside = { prefix: lookup.prefix.slice(0, timed[0]), after: null, limit: 1, reverse: true, isOrdered: false }
-  const sample = page.entries[0] ?? (yield* readSample(toIndexQuery(beside))).entries[0]
-  if (sample === undefined) return page
-  if (page.entries.length === 0) yield* checkSampleOrder(index, lookup, sample)
-  const stored = parseRecord(sample.value)
-  const values = index.fields.map((field) => readIndexed(stored, field))
-  const other = timed.find((place) => values[place] !== null && !isIsoTime(values[place]!))
-  if (other !== undefined) return yield* refuse(index, sample.key, explainTime(index.spec.on[other]!, values[other]!))
-  const spelled = toIndexQuery(lookup, values.map((value) => isIsoTime(value) ? value : null))
-  const isSame = spelled.prefix === query.prefix && spelled.from === query.from && spelled.to === query.to
-  return isSame ? page : yield* read(spelled)
-})
+/** True if the entry has the values as they were read. That holds for most records, which then need no second parse. */
+const hasValuesOf = ({ fields }: OwnIndex, position: string, value: unknown): boolean => {
+  let values = ""
+  for (const { path } of fields) {
+    const read = readAt(value, path)
+    const json: unknown = Predicate.isDate(read) ? read.toJSON() : read ?? null
+    if (!(json === null || isIndexValue(json)) || (json !== read && json !== null && !isIsoTime(json))) return false
+    values += encodeValue(json)
+  }
+  return position.startsWith(values)
+}
 
 /** Checks the records of a page, of which `decoded` are those that the schema can read. */
 export const checkRecords = Effect.fnUntraced(function*(
   index: OwnIndex,
   lookup: Lookup,
-  { entries }: RecordPage,
+  { entries, positions }: RecordPage,
   decoded: ReadonlyArray<CollectionEntry<unknown>>
 ): Effect.fn.Return<void, InvalidRequest> {
   const { codec, fields, spec: { prefix } } = index
   let next = 0
-  for (const { key, value: bytes } of entries) {
+  for (const [place, { key, value: bytes }] of entries.entries()) {
     if (decoded[next]?.key !== key.slice(prefix.length)) continue
-    const reading = { bytes, stored: parseRecord(bytes), value: decoded[next++]!.value }
+    const { value } = decoded[next++]!
+    const isPlain = hasValuesOf(index, positions[place]!, value)
+    if (isPlain && !(lookup.from instanceof Time || lookup.to instanceof Time)) continue
+    const reading = { bytes, stored: parseRecord(bytes), value }
     // A schema that cannot write what it has read gives nothing to compare.
     const found = yield* Effect.catchEager(findDisagreement(codec, fields, reading), () => Effect.succeed(null))
     const flaw = found !== null

@@ -19,7 +19,8 @@ import type { CollectionIndex, UniqueIndex } from "./IndexCalls.ts"
 import { type OtherIndex, type PageReads, readPage, type RecordPage, refuseDuplicates } from "./IndexPages.ts"
 import { checkGetQuery, checkQuery, type GivenQuery, type IndexQuery, type Lookup, queryNames } from "./IndexQuery.ts"
 import type { IndexSet, OwnIndex } from "./IndexSet.ts"
-import { checkRecords, type ReadPage, readRightPage } from "./LookupChecks.ts"
+import { checkRecords } from "./LookupChecks.ts"
+import { type ReadPage, readRightPage } from "./Sampling.ts"
 
 type LookupOptions = ReadOptions & AtRevision & { readonly count?: boolean | undefined }
 

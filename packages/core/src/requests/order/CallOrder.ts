@@ -17,13 +17,14 @@ import { identifyStore } from "../StoreIdentity.ts"
 import { writeOptions } from "../WriteChecks.ts"
 import { RunningCalls } from "./RunningCalls.ts"
 
-const PassesOrder: Context.Reference<boolean> = Context.Reference("distkv/PassesOrder", {
-  defaultValue: (): boolean => false
+/** The order in which a write has had its turn. The store below a shared directory's handle has another one. */
+const PassedOrder: Context.Reference<CallOrder | "all" | null> = Context.Reference("distkv/PassedOrder", {
+  defaultValue: (): CallOrder | "all" | null => null
 })
 
-/** For a write that has had its turn, or that must not wait for a `modify` because that may wait for it. */
+/** For a write that must not wait for a `modify`, because that may wait for it. */
 export const passingOrder = <A, E, R>(write: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
-  Effect.provideService(write, PassesOrder, true)
+  Effect.provideService(write, PassedOrder, "all")
 
 export interface OrderedWrite<Options, A, E> {
   readonly isModify?: boolean
@@ -75,7 +76,7 @@ export class CallOrder {
     return Effect.withFiber((fiber): Effect.Effect<A, E | Refusal> => {
       const { begin, isModify = false, options, prepare } = write
       const rivals = isModify ? this.writing : this.modifying
-      const isFree = (this.#waiting.isEmpty && rivals.isEmpty) || fiber.getRef(PassesOrder)
+      const isFree = (this.#waiting.isEmpty && rivals.isEmpty) || this.#isPassed(fiber.getRef(PassedOrder))
       const keys = isFree && prepare === undefined ? undefined : write.findKeys()
       if (keys === undefined) return begin(options)
       return Effect.uninterruptibleMask((restore): Effect.Effect<A, E | Refusal> => {
@@ -92,12 +93,16 @@ export class CallOrder {
     })
   }
 
+  #isPassed(passed: CallOrder | "all" | null): boolean {
+    return passed === this || passed === "all"
+  }
+
   #waitAndBegin<Options extends CallOptions | undefined, A, E>(
     { begin, options, prepare }: OrderedWrite<Options, A, E>,
     findEarlier: () => Effect.Effect<void> | undefined,
     leave: () => void
   ): Effect.Effect<A, E | Refusal> {
-    return Effect.gen(function*() {
+    return Effect.gen({ self: this }, function*() {
       const total = checkTimeout(writeOptions.call, { timeout: options?.timeout })
       if (total instanceof InvalidRequest) return yield* total
       const deadline = (yield* now) + total
@@ -107,7 +112,7 @@ export class CallOrder {
         yield* Effect.timeoutOrElse(earlier, { duration: yield* left, orElse: late })
       }
       const timeout = yield* left
-      const begun = passingOrder(Effect.suspend(() => begin({ ...options, timeout })))
+      const begun = Effect.provideService(Effect.suspend(() => begin({ ...options, timeout })), PassedOrder, this)
       // The fiber has handed the write to the store by the time that it first waits.
       const fiber = yield* Effect.forkChild(begun, { startImmediately: true })
       leave()
@@ -116,8 +121,9 @@ export class CallOrder {
   }
 }
 
-const findRival = (rivals: RunningCalls, { changed, ranges, read }: Footprint): Effect.Effect<void> | undefined => {
-  const key = changed.find((one) => rivals.has(one)) ?? read.find((one) => rivals.has(one)) ??
+/** A txn does not wait for the `modify` of a key that it only reads. On a busy key, the two would take turns. */
+const findRival = (rivals: RunningCalls, { changed, ranges }: Footprint): Effect.Effect<void> | undefined => {
+  const key = changed.find((one) => rivals.has(one)) ??
     (ranges.length === 0 ? undefined : rivals.find((one) => ranges.some((range) => isWithin(range, one))))
   return key === undefined ? undefined : rivals.awaitEnd(key)
 }

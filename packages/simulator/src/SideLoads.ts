@@ -23,7 +23,7 @@ export class SideLoads {
     this.leases = new LeaseLoad(cluster, plan, isLoaded, nextSerial)
     this.counters = plan.workload.counters === true ? new CounterLoad(cluster, isLoaded) : null
     this.nested = plan.workload.nested === true ? new NestedLoad(cluster, isLoaded) : null
-    this.indexes = plan.workload.indexes === true ? new IndexLoad(cluster, isLoaded, plan.electionTimeoutMs) : null
+    this.indexes = plan.workload.indexes === true ? new IndexLoad(cluster, isLoaded, plan) : null
     this.tokens = plan.workload.tokens === true ? new TokenLoad(cluster, isLoaded) : null
   }
 

@@ -2,7 +2,7 @@
 import { membership } from "@distkv/simulator/internal"
 import type { Command, CommandOf } from "../../src/domain/Command.ts"
 import type { Key } from "../../src/domain/Entry.ts"
-import { ownFeatures } from "../../src/domain/Features.ts"
+import { ownFeatures, ownLevel } from "../../src/domain/Features.ts"
 import type { IndexSpec } from "../../src/domain/indexes/Definition.ts"
 import type { Term } from "../../src/domain/Position.ts"
 import type { TxnOperation } from "../../src/domain/Txn.ts"
@@ -13,7 +13,7 @@ export const configure = (level: number): Command => ({
   membership: { ...membership, features: ownFeatures, level }
 })
 
-export const startMachine = (level = 5): Machine => {
+export const startMachine = (level: number = ownLevel): Machine => {
   const machine = new Machine()
   machine.apply(configure(level))
   return machine
@@ -50,7 +50,21 @@ export const declare = (prefix: string, on: ReadonlyArray<string>, unique = fals
   most
 })
 
+/** A declaration with all that level 6 has added. */
+export const declareSpec = (spec: object, owner?: string, most = 1000): CommandOf<"DeclareIndex"> => ({
+  _tag: "DeclareIndex",
+  spec: { prefix: "u/", unique: false, ...spec } as IndexSpec,
+  most,
+  ...owner !== undefined && { owner }
+})
+
 export const advanceClock = (ms: number, most: number): Command => ({ _tag: "AdvanceClock", term: 1 as Term, ms, most })
+
+/** The flaw for which the indexes refuse a command, or else the tag of its outcome. */
+export const flawOf = (machine: Machine, command: Command): string => {
+  const outcome = machine.apply(command)
+  return outcome._tag === "IndexRefused" ? outcome.flaw : outcome._tag
+}
 
 /** Takes the steps that a leader would. Returns their number. */
 export const finishIndexes = (machine: Machine): number => {

@@ -15,7 +15,9 @@ import {
   advanceClock,
   configure,
   declare,
+  declareSpec,
   finishIndexes,
+  flawOf,
   listKeys,
   put,
   putMany,
@@ -25,11 +27,6 @@ import {
 } from "./Commands.ts"
 
 const users = { _tag: "Prefix", prefix: "u/" as Key } as const
-
-const flawOf = (machine: Machine, command: Command): string => {
-  const outcome = machine.apply(command)
-  return outcome._tag === "IndexRefused" ? outcome.flaw : outcome._tag
-}
 
 const withUnique = (): Machine => {
   const machine = startMachine()
@@ -142,8 +139,8 @@ describe("the limits of a command", () => {
 })
 
 describe("definitions", () => {
-  it("are limited to four for a key, through nested prefixes in either order, and to 64", () => {
-    const machine = startMachine()
+  it("are limited at level 5 to four for a key, through nested prefixes in either order, and to 64", () => {
+    const machine = startMachine(5)
     const limitOf = (prefix: string, field = "a") => {
       const outcome = machine.apply(declare(prefix, [field]))
       return outcome._tag === "TooManyEntries" ? outcome.limit : 0
@@ -162,7 +159,7 @@ describe("definitions", () => {
   // fails-with: restore-forgets-indexes
   it.each([false, true])("are kept by a new cluster, also during the filling (with leases: %s)", (keepsLeases) => {
     const machine = withUnique()
-    machine.apply(declare("u/", ["mail"], false, 1))
+    machine.apply(declareSpec({ on: ["mail", "plan"], defaults: [null, "free"], nulls: "first" }, "token", 1))
     const snapshot = machine.snapshot()
     const into = {
       clusterId: "e".repeat(32) as ClusterId,

@@ -1,6 +1,6 @@
 /**
  * Random commands on two machines and on the sequential model. One machine applies each at once, as a replay does. The
- * other prepares it in small parts, and goes through checkpoints and snapshots.
+ * other prepares it in small parts, and goes through checkpoints and snapshots. The log rises from level 5 to 6.
  */
 import { isFull, listSeeds } from "@distkv/harness"
 import { makePrng, type Prng } from "@distkv/simulator"
@@ -11,7 +11,7 @@ import type { Key } from "../../src/domain/Entry.ts"
 import type { LeaseId } from "../../src/domain/Lease.ts"
 import type { TxnOperation } from "../../src/domain/Txn.ts"
 import { applyInParts, Machine } from "../store/Machine.ts"
-import { advanceClock, configure, declare, put, putMany, setOp, txn } from "./Commands.ts"
+import { advanceClock, configure, declareSpec, put, putMany, setOp, txn } from "./Commands.ts"
 
 const keys = ["", "a", "a1", "a2", "b", "c", "é", "😀"].map((name) => `n/ix/${name}` as Key)
 const lease = 1 as LeaseId
@@ -23,7 +23,9 @@ const drawOps = (random: Prng): ReadonlyArray<TxnOperation> =>
 
 const drawCommand = (random: Prng, { inner }: Machine, step: number): Command => {
   const [key, record, most] = [random.pick(keys), drawRecord(random), random.int(1, 4)]
-  const { on, prefix, unique } = random.pick(indexSpecs)
+  const isExtended = inner.membership.level! > 5
+  const spec = random.pick(indexSpecs.filter(({ defaults, nulls }) => isExtended || (defaults ?? nulls) === undefined))
+  const declare = declareSpec(spec, isExtended && random.chance(0.5) ? "token" : undefined, most)
   const index = random.pick([...inner.tables.indexes.all, { id: 1, prefix: key }])
   const range = random.pick([{ _tag: "Prefix", prefix: key }, { _tag: "All" }] as const)
   return random.pick<Command>([
@@ -51,8 +53,8 @@ const drawCommand = (random: Prng, { inner }: Machine, step: number): Command =>
       expired: true
     }]),
     advanceClock(100 * step, 100),
-    declare(prefix, on, unique, most),
-    random.chance(0.3) ? { _tag: "DropIndex", id: index.id, prefix: index.prefix } : declare(prefix, on, unique, most),
+    declare,
+    random.chance(0.3) ? { _tag: "DropIndex", id: index.id, prefix: index.prefix } : declare,
     ...[false, false, true].map((drops): Command => ({ _tag: "AdvanceIndex", id: index.id, drops, most }))
   ])
 }
@@ -70,7 +72,7 @@ it.each(listSeeds(isFull ? 300 : 8))("I300, I301: seed %i leaves exactly the ent
   let before = auditMachine(direct.inner)
   const refusals = new Set<string>()
   for (let step = 0; step < 400; step++) {
-    const command = step === 0 ? configure(5) : drawCommand(random, direct, step)
+    const command = step === 0 || step === 100 ? configure(step === 0 ? 5 : 6) : drawCommand(random, direct, step)
     const outcome = direct.apply(command)
     const between = (part: number) => part === 2 && random.chance(0.2) && prepared.checkpoint()
     assert.deepStrictEqual(applyInParts(prepared, command, random.pick([1, 5000]), between).outcome, outcome)
@@ -90,4 +92,18 @@ it.each(listSeeds(isFull ? 300 : 8))("I300, I301: seed %i leaves exactly the ent
     if (random.chance(0.05)) prepared = Machine.of(prepared)
   }
   assert.includeMembers([...refusals], ["duplicate", "overlong"])
+})
+
+it.each([5, 6])("the model refuses the same declarations of several owners at level %i", (level) => {
+  const [random, machine, model] = [makePrng(level), new Machine(), new SequentialStore()]
+  const declarations = Array.from({ length: 400 }, (_, n) => {
+    const spec = { prefix: random.chance(0.1) ? random.pick(["u/", "u/a", "u/b"]) : `v${n}/`, on: [`field${n}`] }
+    return declareSpec(spec, level > 5 ? random.pick(["a", "a", "a", "b", undefined]) : undefined)
+  })
+  for (const command of [configure(level), ...declarations]) {
+    machine.apply(command)
+    model.execute(command)
+    assert.strictEqual(model.revision, machine.inner.revision)
+  }
+  assert.isAbove(machine.inner.tables.indexes.all.length, level > 5 ? 200 : 63)
 })

@@ -4,7 +4,7 @@ import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { finishUpgrade, nextLevel, ReplicaWorld } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit } from "effect"
-import { feature, ownLevel } from "../../src/domain/Features.ts"
+import { feature, firstReleaseOf, ownLevel } from "../../src/domain/Features.ts"
 import { levelOf } from "../../src/domain/Membership.ts"
 import type { Revision } from "../../src/domain/Position.ts"
 import { findNodeCalls } from "../../src/service/backend/NodeCalls.ts"
@@ -104,7 +104,8 @@ describe.each([[0, { features: feature.past - 1 }], [4, { features: ownFeatures,
       const cluster = SimCluster.make({ stored })
       for (const id of ["n1", "n2"]) cluster.node(id).start()
       cluster.run(3000)
-      assert.deepStrictEqual([cluster.call("n1", readLevel), readUpgrade(cluster)], [5, undefined])
+      assert.strictEqual(cluster.call("n1", readLevel), 5)
+      assert.deepStrictEqual(readUpgrade(cluster), { rollbackTo: "0.9.0", finishesAt: null })
       cluster.node("n3").start()
       assert.deepStrictEqual(readLevels(cluster), [5, 5, 5])
     })
@@ -117,6 +118,16 @@ describe.each([[0, { features: feature.past - 1 }], [4, { features: ownFeatures,
     })
   }
 )
+
+it.each([1, 3])("a cluster of 0.9.0 with %i nodes can be rolled back for 24 hours, and then has level 6", (nodes) => {
+  const cluster = start(nodes, { stored: { features: ownFeatures, level: 5 } })
+  cluster.network.levels.set(6)
+  cluster.run(1000)
+  restartAfter(cluster, 23.9)
+  assert.deepStrictEqual([readLevels(cluster), readUpgrade(cluster)?.rollbackTo], [cluster.ids.map(() => 5), "0.9.0"])
+  restartAfter(cluster, 0.2)
+  assert.deepStrictEqual([readLevels(cluster), readUpgrade(cluster)], [cluster.ids.map(() => 6), undefined])
+})
 
 it("a claim without a lease, which clients of 0.9.0 send before a pause, succeeds and changes nothing", () => {
   const cluster = start()
@@ -131,7 +142,7 @@ describe("an upgraded cluster", () => {
     restartAfter(cluster, 48)
     upgradeAll(cluster)
     const upgrade = readUpgrade(cluster)
-    assert.strictEqual(upgrade?.rollbackTo, "0.9.0")
+    assert.strictEqual(upgrade?.rollbackTo, firstReleaseOf(ownLevel))
     assert.isNumber(upgrade?.finishesAt)
     restartAfter(cluster, 23.9)
     assert.deepStrictEqual([cluster.call("n1", readLevel), readUpgrade(cluster)], [ownLevel, upgrade])
@@ -179,7 +190,7 @@ describe("an upgraded cluster", () => {
     cluster.network.levels.set(ownLevel, [older])
     cluster.run(1000)
     const newer = cluster.ids.find((id) => id !== older)
-    assert.deepStrictEqual(readUpgrade(cluster, newer), { rollbackTo: "0.9.0", finishesAt: null })
+    assert.deepStrictEqual(readUpgrade(cluster, newer), { rollbackTo: firstReleaseOf(ownLevel), finishesAt: null })
     upgradeAll(cluster)
     restartAfter(cluster, 23)
     assert.deepStrictEqual(readLevels(cluster), unfinished)

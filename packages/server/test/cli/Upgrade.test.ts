@@ -1,6 +1,6 @@
 /** `distkv upgrade`, against a node in memory (I140). */
 import { DistKv } from "@distkv/core"
-import { findNodeCalls } from "@distkv/core/internal"
+import { findNodeCalls, firstReleaseOf } from "@distkv/core/internal"
 import { ownLevel, ProgramLevel } from "@distkv/core/internal/simulator"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
@@ -31,7 +31,7 @@ it.live("an upgraded node names its way back, until the command finishes the upg
       yield* (yield* DistKv).set("k", "v")
       level++
       assert.strictEqual(yield* readLevel, ownLevel)
-      assert.include((yield* runUpgrade()).stdout, "a rollback to 0.9.0 is possible until")
+      assert.include((yield* runUpgrade()).stdout, `a rollback to ${firstReleaseOf(ownLevel)} is possible until`)
       assert.include(yield* runUpgrade("--finish"), { status: 0, stdout: "the upgrade is finished\n" })
       assert.strictEqual(yield* readLevel, level)
       assert.include((yield* runUpgrade()).stdout, "no upgrade is pending")

@@ -80,6 +80,7 @@ export class SequentialStore {
     this.isNew = false
     switch (command._tag) {
       case "Configure":
+        this.indexes.level = command.membership.level ?? 0
         if (isNew) this.revision = command.membership.origin ?? 0
         if (this.keepsPast || !keepsPast(command.membership)) return false
         this.keepsPast = true

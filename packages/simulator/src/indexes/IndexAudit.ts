@@ -17,13 +17,17 @@ export interface Audit {
   readonly holders: ReadonlyMap<string, ReadonlyArray<string>>
 }
 
+const copyPattern = /^\/(unique|plain)\/(\[.*?\])(?:\/defaults\/(\[.*\]))?(?:\/nulls\/(first))?$/s
+
 const readCopy = ({ key, value }: Entry): ReadonlyArray<FoundIndex> => {
   const [, length, rest] = /^(\d+):(.*)$/s.exec(key.slice(root.length)) ?? []
-  const [, kind, on] = /^\/(unique|plain)\/(.*)$/s.exec(rest?.slice(Number(length)) ?? "") ?? []
+  const [, kind, on, defaults, nulls] = copyPattern.exec(rest?.slice(Number(length)) ?? "") ?? []
   return on === undefined ? [] : [{
     prefix: rest!.slice(0, Number(length)),
     on: JSON.parse(on),
     unique: kind === "unique",
+    ...defaults !== undefined && { defaults: JSON.parse(defaults) },
+    ...nulls !== undefined && { nulls },
     ...JSON.parse(textOf(value))
   }]
 }
@@ -43,7 +47,10 @@ export const auditIndexes = (list: (prefix: string) => ReadonlyArray<Entry>): Au
       const entry = leaseId === null && isUtf8(value) ? writeEntry(index, key, textOf(value)) : null
       if (entry?.fits !== true) continue
       if (!stray.delete(entry.key) && index.state === "ready") problems.push(`${JSON.stringify(entry.key)} is missing`)
-      if (index.unique && index.state === "ready") holders.set(entry.shared, [...holders.get(entry.shared) ?? [], key])
+      const { shared } = entry
+      if (index.unique && index.state === "ready" && shared !== null) {
+        holders.set(shared, [...holders.get(shared) ?? [], key])
+      }
     }
   }
   return { indexes, holders, problems: [...problems, ...Array.from(stray, (key) => `${JSON.stringify(key)} is stray`)] }

@@ -8,22 +8,26 @@ import { Collection, type DistKv, Transaction } from "@distkv/core"
 import { Effect, Option, Schema } from "effect"
 import { byBytes } from "../clients/StoredEntries.ts"
 import { type Moment, StoreMoments } from "../clients/StoreMoments.ts"
+import type { SimPlan } from "../SimPlan.ts"
+import { finishUpgrade } from "../world/Levels.ts"
 import type { Prng } from "../world/Prng.ts"
 import type { SimCluster } from "../world/SimCluster.ts"
 import type { SimNode } from "../world/SimNode.ts"
 import {
   compareValueLists,
   compareValues,
+  type Field,
   readValues,
   type Spec,
   type Value,
   writeCopyKey,
   writeEntry
 } from "./IndexModel.ts"
-import { drawName, drawRecord, drawValue, specs, writeAtRandom } from "./IndexWrites.ts"
+import { risesUnderLoad } from "./IndexPlan.ts"
+import { crowdSpecs, drawName, drawRecord, drawValue, specs, writeAtRandom } from "./IndexWrites.ts"
 
 interface Query {
-  readonly prefix: ReadonlyArray<Value>
+  readonly prefix: ReadonlyArray<Field>
   readonly from?: Value | undefined
   readonly to?: Value | undefined
   readonly reverse: boolean
@@ -41,42 +45,78 @@ interface Lookup {
 
 const timeout = 2000
 
-const drawQuery = ({ on }: Spec, random: Prng): Query => {
-  const prefix = on.slice(random.int(0, on.length)).map(() => random.pick(["x", drawValue(random)]))
+const drawQuery = ({ nulls, on }: Spec, random: Prng): Query => {
+  // Nulls sort first, so only a range without a lower bound could reach them. Most records begin with "x".
+  if (nulls === "first" && random.chance(0.25)) {
+    return { prefix: ["x"], to: drawValue(random), reverse: random.chance(0.5), limit: 100 }
+  }
+  const prefix = on.slice(random.int(0, on.length)).map((_, place) =>
+    nulls === "first" && place > 0 && random.chance(0.5) ? null : random.pick(["x", "x", drawValue(random)])
+  )
   const drawBound = () => prefix.length < on.length && random.chance(0.3) ? drawValue(random) : undefined
   return { prefix, from: drawBound(), to: drawBound(), reverse: random.chance(0.5), limit: random.pick([1, 3, 100]) }
 }
 
-/** All records that match, in the order of the query. */
-const select = ({ entries, leased }: Moment, spec: Spec, id: number, query: Query): ReadonlyArray<string> => {
+interface Match {
+  readonly key: string
+  readonly modRevision: number
+  readonly values: ReadonlyArray<Field>
+}
+
+/** All records that match, in the order of the query. As in SQL, null is within no bound. */
+const select = ({ entries, leased }: Moment, spec: Spec, id: number, query: Query): ReadonlyArray<Match> => {
   const { from, prefix, reverse, to } = query
   const matching = [...entries].flatMap(([key, { modRevision, value }]) => {
     if (leased?.has(key) === true || writeEntry({ ...spec, id }, key, value)?.fits !== true) return []
     const values = readValues(spec, value)!
+    const next = values[prefix.length] ?? null
     const isInside = compareValueLists(values.slice(0, prefix.length), prefix) === 0 &&
-      (from === undefined || compareValues(values[prefix.length]!, from) >= 0) &&
-      (to === undefined || compareValues(values[prefix.length]!, to) < 0)
+      (from === undefined || (next !== null && compareValues(next, from) >= 0)) &&
+      (to === undefined || (next !== null && compareValues(next, to) < 0))
     return isInside ? { key, modRevision, values } : []
   }).sort((a, b) => compareValueLists(a.values, b.values) || byBytes(a.key, b.key))
-  return (reverse ? matching.reverse() : matching).map(({ key, modRevision }) => `${key}@${modRevision}`)
+  return reverse ? matching.reverse() : matching
 }
 
-const open = ({ on, prefix, unique }: Spec) =>
-  Collection.make(prefix, Schema.Unknown, { overlaps: true, indexes: { one: { on, unique: unique as true } } })
+/** The rules of level 6 that have decided the answer of a lookup. */
+const listRules = (moment: Moment, { query, spec }: Lookup, id: number, page: ReadonlyArray<Match>): Array<string> => {
+  const isDefaulted = ({ key }: Match): boolean =>
+    readValues({ ...spec, defaults: [] }, moment.entries.get(key)!.value)?.join() !==
+      readValues(spec, moment.entries.get(key)!.value)!.join()
+  const leavesOutNull = query.from === undefined && query.to !== undefined &&
+    select(moment, spec, id, { ...query, to: undefined }).some(({ values }) => values[query.prefix.length] === null)
+  return [
+    ...page.some(isDefaulted) ? ["lookup finds a default"] : [],
+    ...page.some(({ values }) => values.includes(null)) ? ["lookup finds a null"] : [],
+    ...page.length > 0 && query.prefix.includes(null) ? ["lookup by null"] : [],
+    ...leavesOutNull ? ["bound leaves out a null"] : []
+  ]
+}
+
+/** The casts give every index the types of all lookups. */
+const open = ({ defaults, nulls, on: paths, prefix, unique }: Spec) => {
+  const on = paths.map((path, place) => defaults?.[place] == null ? path : { path, default: defaults[place] })
+  return Collection.make(prefix, Schema.Unknown, {
+    overlaps: true,
+    indexes: { one: { on, nulls: (nulls ?? "omit") as "first", unique: unique as true } }
+  })
+}
 
 export class IndexLoad {
   private readonly cluster: SimCluster
   private readonly isLoaded: () => boolean
   private readonly spanMs: number
+  private readonly finishesUpgrade: boolean
   private readonly lookups: Array<Lookup> = []
   /** The highest revision in any answer. */
   private highest = 0
   private transactions = 0
 
-  constructor(cluster: SimCluster, isLoaded: () => boolean, electionTimeoutMs: number) {
+  constructor(cluster: SimCluster, isLoaded: () => boolean, plan: SimPlan) {
     this.cluster = cluster
     this.isLoaded = isLoaded
-    this.spanMs = electionTimeoutMs
+    this.spanMs = plan.electionTimeoutMs
+    this.finishesUpgrade = risesUnderLoad(plan)
   }
 
   /** Starts the clients of a node that has just started. */
@@ -94,6 +134,9 @@ export class IndexLoad {
     repeat(
       [this.list, this.list, this.get, this.transact, this.write].map((call) => () => call(random, random.pick(specs)))
     )
+    if (!this.finishesUpgrade) return
+    const finish = Effect.suspend(() => this.isLoaded() ? Effect.ignore(finishUpgrade) : Effect.void)
+    node.fork(Effect.forever(Effect.delay(finish, nodes.size * random.between(2, 10) * spanMs)))
   }
 
   private answered(revision: number): void {
@@ -112,7 +155,10 @@ export class IndexLoad {
       const write: Effect.Effect<{ readonly revision: number }, unknown> = random.chance(0.5)
         ? records.set(name, record, { timeout })
         : records.update(name, () => record, { timeout })
-      return Effect.map(write, ({ revision }) => this.answered(revision))
+      return Effect.map(write, ({ revision }) => {
+        this.cluster.view.coverage.happened("write of a collection")
+        this.answered(revision)
+      })
     })
 
   private readonly list = Effect.fnUntraced({ self: this }, function*(this: IndexLoad, random: Prng, spec: Spec) {
@@ -147,7 +193,8 @@ export class IndexLoad {
     const model = new StoreMoments(cluster.view.applied.commands)
     cluster.until("the end of all fillings and drops (I303)", () => {
       model.goOn()
-      return specs.every((spec) => (readCopy(model.present.entries, spec)?.state ?? "ready") === "ready")
+      const { entries } = model.present
+      return [...specs, ...crowdSpecs].every((spec) => (readCopy(entries, spec)?.state ?? "ready") === "ready")
     }, 60 * this.spanMs)
     const commits = new Map<number | string, number>()
     model.moments.forEach(({ changed }, revision) =>
@@ -158,17 +205,20 @@ export class IndexLoad {
     }
   }
 
-  private check({ at, count, query, records, spec }: Lookup, moment: Moment): void {
+  private check(lookup: Lookup, moment: Moment): void {
+    const { at, count, query, records, spec } = lookup
     const { view: { coverage }, world } = this.cluster
     const copy = readCopy(moment.entries, spec)
     const title = `at ${at}, ${JSON.stringify(query)} of ${JSON.stringify(spec)}`
     if (copy?.state !== "ready") return world.violate("I302", `${title} has read an index that is ${copy?.state}`)
-    const all = select(moment, spec, copy.id, query)
+    const matches = select(moment, spec, copy.id, query)
+    const all = matches.map(({ key, modRevision }) => `${key}@${modRevision}`)
     const found = records.map(({ key, modRevision }) => `${spec.prefix}${key}@${modRevision}`)
     if (found.join() !== all.slice(0, query.limit).join() || (count ?? all.length) !== all.length) {
       world.violate("I302", `${title} returns ${found.join()} of ${count}, but there were ${all.join()}`)
     }
     if (found.length > 0) coverage.happened(typeof at === "number" ? "lookup with records" : "lookup in a transaction")
+    for (const rule of listRules(moment, lookup, copy.id, matches.slice(0, query.limit))) coverage.happened(rule)
   }
 }
 

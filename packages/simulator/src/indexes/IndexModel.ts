@@ -5,10 +5,15 @@ export const root = ".distkv/index/"
 
 export type Value = string | number | boolean
 
+/** Null stands for a later field without a value, in an index that lists such records. */
+export type Field = Value | null
+
 export interface Spec {
   readonly prefix: string
   readonly on: ReadonlyArray<string>
   readonly unique: boolean
+  readonly defaults?: ReadonlyArray<Field>
+  readonly nulls?: "first"
 }
 
 const measureDepth = (json: unknown): number =>
@@ -16,25 +21,35 @@ const measureDepth = (json: unknown): number =>
 
 const parse = (text: string): unknown => {
   try {
-    const json: unknown = JSON.parse(text.replace(/^\ufeff/, ""))
-    return measureDepth(json) > 100 ? null : json
+    return JSON.parse(text.replace(/^\ufeff/, ""))
   } catch {
     return null
   }
 }
 
-const enter = (json: unknown, name: string): unknown =>
-  Object.prototype.toString.call(json) === "[object Object]"
-    ? Object.getOwnPropertyDescriptor(json, name)?.value
-    : undefined
+const nestsTooDeep = (json: unknown): boolean => measureDepth(json) > 100
+
+export const isTooDeep = (text: string): boolean => nestsTooDeep(parse(text))
+
+const missing = Symbol("missing")
+
+/** Whatever is below a missing object is missing too. Below anything else than an object, nothing is. */
+const enter = (json: unknown, name: string): unknown => {
+  if (json === missing) return missing
+  if (Object.prototype.toString.call(json) !== "[object Object]") return null
+  return (Object.getOwnPropertyDescriptor(json, name) ?? { value: missing }).value
+}
+
+const isValue = (value: unknown): value is Value =>
+  ["string", "boolean"].includes(typeof value) || (typeof value === "number" && Math.abs(value) < Infinity)
 
 /** The values of a record in an index; null if it is not in there. */
-export const readValues = ({ on }: Spec, text: string): ReadonlyArray<Value> | null => {
+export const readValues = ({ defaults = [], nulls, on }: Spec, text: string): ReadonlyArray<Field> | null => {
   const json = parse(text)
   const values = on.map((path) => path.split(".").reduce(enter, json))
-  const isValue = (value: unknown): value is Value =>
-    ["string", "boolean"].includes(typeof value) || (typeof value === "number" && Math.abs(value) < Infinity)
-  return values.every(isValue) ? values : null
+    .map((found, place) => found === missing ? defaults[place] : found)
+    .map((found) => isValue(found) ? found : null)
+  return nestsTooDeep(json) || (nulls === "first" ? values.slice(0, 1) : values).includes(null) ? null : values
 }
 
 const toCodePoints = (text: string): ReadonlyArray<number> => Array.from(text, (one) => one.codePointAt(0)!)
@@ -42,17 +57,19 @@ const toCodePoints = (text: string): ReadonlyArray<number> => Array.from(text, (
 const compareLists = <A>(a: ReadonlyArray<A>, b: ReadonlyArray<A>, compare: (x: A, y: A) => number): number =>
   a.slice(0, b.length).map((x, i) => compare(x, b[i]!)).find((order) => order !== 0) ?? a.length - b.length
 
-/** Booleans, then numbers, then strings by their code points. */
-export const compareValues = (a: Value, b: Value): number => {
+/** Null, then booleans, then numbers, then strings by their code points. */
+export const compareValues = (a: Field, b: Field): number => {
+  if (a === null || b === null) return Number(b === null) - Number(a === null)
   if (typeof a !== typeof b) return byBytes(typeof a, typeof b)
   if (typeof a === "string") return compareLists(toCodePoints(a), toCodePoints(b as string), (x, y) => x - y)
   return a < b ? -1 : a > b ? 1 : 0
 }
 
-export const compareValueLists = (a: ReadonlyArray<Value>, b: ReadonlyArray<Value>): number =>
+export const compareValueLists = (a: ReadonlyArray<Field>, b: ReadonlyArray<Field>): number =>
   compareLists(a, b, compareValues)
 
-const writeValue = (value: Value): string => {
+const writeValue = (value: Field): string => {
+  if (value === null) return "a"
   if (typeof value === "boolean") return value ? "b1" : "b0"
   if (typeof value === "string") {
     const write = (code: number): string =>
@@ -73,19 +90,24 @@ const writeValue = (value: Value): string => {
 const writeFolder = ({ prefix }: Spec): string => `${root}${prefix.length}:${prefix}/`
 
 export const writeCopyKey = (spec: Spec): string =>
-  writeFolder(spec) + (spec.unique ? "unique/" : "plain/") + JSON.stringify(spec.on)
+  writeFolder(spec) + [
+    spec.unique ? "unique" : "plain",
+    JSON.stringify(spec.on),
+    ...spec.defaults ? ["defaults", JSON.stringify(spec.defaults)] : [],
+    ...spec.nulls ? ["nulls", spec.nulls] : []
+  ].join("/")
 
 export const writeBase = (index: Spec & { readonly id: number }): string => `${writeFolder(index)}${index.id}/`
 
-/** The key of a record's entry, which may be too long, and its part that equal values share. */
+/** The key of a record's entry, which may be too long, and its part that equal values share. Nothing equals null. */
 export const writeEntry = (
   index: Spec & { readonly id: number },
   key: string,
   text: string
-): { readonly key: string; readonly shared: string; readonly fits: boolean } | null => {
+): { readonly key: string; readonly shared: string | null; readonly fits: boolean } | null => {
   const values = key.startsWith(index.prefix) ? readValues(index, text) : null
   if (values === null) return null
-  const shared = writeBase(index) + values.map((value) => `${writeValue(value)}\0`).join("")
-  const entry = shared + key.slice(index.prefix.length)
-  return { key: entry, shared, fits: Buffer.byteLength(entry) <= 1024 }
+  const start = writeBase(index) + values.map((value) => `${writeValue(value)}\0`).join("")
+  const entry = start + key.slice(index.prefix.length)
+  return { key: entry, shared: values.includes(null) ? null : start, fits: Buffer.byteLength(entry) <= 1024 }
 }

@@ -8,14 +8,23 @@ import { root, type Spec, type Value } from "./IndexModel.ts"
 /** The values below `n/` are in no history of calls. */
 export const recordsPrefix = "n/ix/"
 
-/** The last has a nested prefix. With it, more than four would cover a key. */
+/** The fifth has a nested prefix. With it, more would cover a key than level 5 allows. The rest need level 6. */
 export const specs: ReadonlyArray<Spec> = [
   { prefix: recordsPrefix, on: ["mail"], unique: true },
   { prefix: recordsPrefix, on: ["owner.id", "at"], unique: false },
   { prefix: recordsPrefix, on: ["at"], unique: false },
   { prefix: recordsPrefix, on: ["mail", "at"], unique: true },
-  { prefix: `${recordsPrefix}a`, on: ["owner.id"], unique: true }
+  { prefix: `${recordsPrefix}a`, on: ["owner.id"], unique: true },
+  { prefix: recordsPrefix, on: ["owner.id", "at"], unique: false, nulls: "first" },
+  { prefix: recordsPrefix, on: ["owner.id", "mail"], unique: false, defaults: ["x", 7] },
+  { prefix: recordsPrefix, on: ["owner.id", "at", "mail"], unique: true, defaults: [null, null, ""], nulls: "first" }
 ]
+
+/** More than may cover one key. They have only one record, so that they cost little. */
+export const crowdSpecs: ReadonlyArray<Spec> = Array.from(
+  { length: 17 },
+  (_, n) => ({ prefix: `${recordsPrefix}c`, on: [`field${n}`], unique: false })
+)
 
 const names = ["a", "a1", "a2", "a3", "b", "b1", "c", "d", "e", "é", "😀", "\uffff"]
 const values: ReadonlyArray<Value> = ["", "x", "x\0", "xy", "\ud800", "😀", "\uffff", 0, -1.5, 7, 1e21, true, false]
@@ -25,13 +34,21 @@ export const drawName = (random: Prng): string => random.pick(names)
 export const drawValue = (random: Prng): Value => random.pick(values)
 
 const drawField = (random: Prng): unknown =>
-  random.chance(0.85) ? drawValue(random) : random.pick([null, undefined, ["x"], {}, "long".repeat(300)])
+  random.chance(0.75)
+    ? drawValue(random)
+    : random.pick([null, null, undefined, undefined, undefined, ["x"], {}, "long".repeat(300)])
+
+const drawOwner = (random: Prng): unknown =>
+  random.chance(0.85) ? { id: random.pick([drawField(random), "x", "x"]) } : random.pick([undefined, {}, null, "x"])
+
+const nest = (depth: number): unknown => depth === 0 ? 0 : [nest(depth - 1)]
 
 export const drawRecord = (random: Prng): Record<string, unknown> => ({
   mail: drawField(random),
-  owner: { id: random.pick([drawField(random), "x", "x"]) },
+  owner: drawOwner(random),
   at: drawField(random),
-  other: random.int(0, 9)
+  // With the record itself, 99 arrays are the most that an index reads.
+  other: random.chance(0.06) ? nest(random.pick([99, 100, 100])) : random.int(0, 9)
 })
 
 const drawText = (random: Prng): string =>
@@ -78,8 +95,20 @@ const drop: Call = (kv, random) =>
       : request(kv, { action: "drop", prefix, id })
   })
 
+/** Declares indexes until the limit of a key refuses one, and then makes room again. */
+const crowd: Call = Effect.fnUntraced(function*(kv, random) {
+  if (random.chance(0.75)) return yield* declare(kv, random, 0)
+  const { prefix } = crowdSpecs[0]!
+  yield* Effect.ignore(Effect.forEach(crowdSpecs, (spec) => request(kv, { action: "declare", ...spec })))
+  const result = yield* request(kv, { action: "inspect", prefix })
+  yield* Effect.forEach(findIndexStatuses(result)!, ({ id }) => request(kv, { action: "drop", prefix, id }), {
+    concurrency: "unbounded"
+  })
+  return result
+})
+
 const calls: ReadonlyArray<Call> = [
-  ...[set, set, set, swap, declare, declare, drop],
+  ...[set, set, set, swap, declare, declare, crowd, drop],
   (kv, random, spanMs) => kv.set(drawKey(random), drawText(random), { ttl: random.int(1, 3 * spanMs), timeout }),
   (kv, random, spanMs) =>
     Effect.flatMap(kv.leases.grant({ ttl: 2 * spanMs }, { timeout }), ({ id: lease }) => {

@@ -1,13 +1,14 @@
 /** The indexes of `SequentialStore.ts`. It lacks the limits of a command, which no simulated write reaches. */
 import type { CommandOf } from "@distkv/core/internal/simulator"
 import { byBytes, type StoredEntry } from "../clients/StoredEntries.ts"
-import { root, type Spec, writeBase, writeCopyKey, writeEntry } from "./IndexModel.ts"
+import { isTooDeep, root, type Spec, writeBase, writeCopyKey, writeEntry } from "./IndexModel.ts"
 
 interface Index extends Spec {
   readonly id: number
   state: "filling" | "ready" | "dropping"
   /** The first record that the filling has not passed. */
   next: string
+  readonly owner: string | undefined
 }
 
 /** The keys to set, or with null to delete, in the order of their events. */
@@ -31,6 +32,8 @@ const writeCopy = (
 ): KeyWrites => [[writeCopyKey(index), JSON.stringify({ id: index.id, state: index.state })]]
 
 export class SequentialIndexes {
+  /** The level of the membership. Level 6 has wider limits, and keeps deep records from evading a unique index. */
+  level = 0
   private all: ReadonlyArray<Index> = []
 
   get isEmpty(): boolean {
@@ -39,7 +42,7 @@ export class SequentialIndexes {
 
   /** The changes of entries that follow from the changed keys of a command; null if the command is refused. */
   follow(changed: ReadonlyArray<string>, before: StoreState, after: StoreState): KeyWrites | null {
-    if (changed.some((key) => key.startsWith(root))) return null
+    if (changed.some((key) => key.startsWith(root) || this.evades(key, after))) return null
     const pairs = changed.flatMap((key) =>
       this.all.filter(({ state }) => state !== "dropping").map((index) => ({
         index,
@@ -50,15 +53,17 @@ export class SequentialIndexes {
     const removed = pairs.flatMap(({ old }) => old !== null && before.entries.has(old.key) ? old.key : [])
     const added = pairs.flatMap(({ now }) => now?.key ?? [])
     const all = [...listKeys(before, root).filter((key) => !removed.includes(key)), ...added]
+    const isTaken = (shared: string | null): boolean =>
+      shared !== null && all.filter((key) => key.startsWith(shared)).length > 1
     const isRefused = pairs.some(({ index, now }) =>
-      now !== null && (!now.fits || (index.unique && all.filter((key) => key.startsWith(now.shared)).length > 1))
+      now !== null && (!now.fits || (index.unique && isTaken(now.shared)))
     )
     return isRefused ? null : [...removed.map((key) => [key, null] as const), ...added.map((key) => [key, ""] as const)]
   }
 
   execute(command: IndexCommand, state: StoreState, revision: number): KeyWrites {
     if (command._tag === "DeclareIndex") {
-      const index: Index = { ...command.spec, id: revision + 1, state: "filling", next: "" }
+      const index: Index = { ...command.spec, id: revision + 1, state: "filling", next: "", owner: command.owner }
       if (!this.admits(index)) return []
       this.all = [...this.all, index]
       const entries = this.fillStep(index, state, command.most)
@@ -76,10 +81,19 @@ export class SequentialIndexes {
     return index.state === "filling" ? entries : [...writeCopy(index), ...entries]
   }
 
+  private evades(key: string, { entries, leased }: StoreState): boolean {
+    return this.level >= 6 && entries.has(key) && !leased.has(key) &&
+      this.all.some(({ prefix, state, unique }) => unique && state !== "dropping" && key.startsWith(prefix)) &&
+      isTooDeep(entries.get(key)!.value)
+  }
+
   private admits(index: Index): boolean {
+    const [perStore, perKey] = this.level >= 6 ? [256, 16] : [64, 4]
+    const free = perStore - this.all.length
+    const owned = this.all.filter(({ owner }) => owner !== undefined && owner === index.owner)
     const covering = [...this.all, index].filter(({ state }) => state !== "dropping")
-    return this.all.length < 64 && this.all.every((other) => writeCopyKey(other) !== writeCopyKey(index)) &&
-      covering.every((one) => covering.filter(({ prefix }) => one.prefix.startsWith(prefix)).length <= 4)
+    return owned.length < free && this.all.every((other) => writeCopyKey(other) !== writeCopyKey(index)) &&
+      covering.every((one) => covering.filter(({ prefix }) => one.prefix.startsWith(prefix)).length <= perKey)
   }
 
   private fillStep(index: Index, state: StoreState, most: number): KeyWrites {

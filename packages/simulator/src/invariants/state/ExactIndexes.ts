@@ -22,6 +22,7 @@ export const exactIndexes = (world: GlobalView): Invariant => {
   const unchecked = new Set<NodeId>()
   let last: { readonly audit: Audit; readonly revision: number } | null = null
   let seen = 0
+  let level: number | undefined
   const check = (id: NodeId, machine: StateMachine): Audit => {
     const audit = auditMachine(machine)
     for (const problem of audit.problems) world.violate("I300", `on ${id} at ${machine.revision}, ${problem}`)
@@ -39,6 +40,13 @@ export const exactIndexes = (world: GlobalView): Invariant => {
       if (index <= seen) return
       seen = index
       if (outcome._tag === "IndexRefused") world.coverage.happened(`index refuses: ${outcome.flaw}`)
+      if (kind === commandKind.DeclareIndex && outcome._tag === "TooManyEntries") {
+        world.coverage.happened(`limit of ${outcome.limit} indexes`)
+      }
+      if (kind === commandKind.Configure && level === 5 && machine.membership.level! > 5 && last !== null) {
+        world.coverage.happened("indexes rise from level 5")
+      }
+      level = machine.membership.level
       if (kind === commandKind.AdvanceIndex) world.coverage.happened("step of an index")
       if ((last === null && kind !== commandKind.DeclareIndex) || last?.revision === machine.revision) return
       if (disk.state.isRotten || (last !== null && !random.chance(manyKeys / machine.counters.keys))) return

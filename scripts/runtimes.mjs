@@ -79,10 +79,13 @@ const indexing = String.raw`import { open } from "distkv/promises"
 import { Buffer } from "node:buffer"
 import { readFileSync } from "node:fs"
 const kv = await open({ dataDir: process.argv.at(-1), logLevel: "error" })
-for (const [n, { entry, hex, name, on, value }] of JSON.parse(readFileSync("goldenKeys.json", "utf8")).entries()) {
+for (const [n, example] of JSON.parse(readFileSync("goldenKeys.json", "utf8")).entries()) {
+  const { defaults = [], entry, hex, name, nulls = "omit", value } = example
+  const on = example.on.map((path, at) => defaults[at] == null ? path : { path, default: defaults[at] })
   const [prefix, bytes] = [n + 100 + "/", hex === undefined ? Buffer.from(value) : Buffer.from(hex, "hex")]
-  await kv.set(prefix + "a", bytes)
-  await kv.collection(prefix, undefined, { indexes: { only: { on } } }).index.only.ready()
+  // A collection declares no index over a record that is too deep for it.
+  if (name !== "101 levels") await kv.set(prefix + "a", bytes)
+  await kv.collection(prefix, undefined, { indexes: { only: { on, nulls } } }).index.only.ready()
   await kv.set(prefix + "b", bytes)
   const { entries } = await kv.list({ prefix: ".distkv/index/4:" + prefix })
   const found = entries.flatMap(({ key }) => /^[^:]*:\d+\/\/\d+\/(.*)/s.exec(key)?.[1] ?? [])

@@ -21,6 +21,9 @@ export const startMachine = (level: number = ownLevel): Machine => {
 
 export const toBytes = (value: unknown): Uint8Array => new TextEncoder().encode(JSON.stringify(value))
 
+/** So many arrays within each other. */
+export const nest = (depth: number): unknown => depth === 0 ? 0 : [nest(depth - 1)]
+
 const toSet = (key: string, value: unknown) =>
   ({ key: key as Key, value: toBytes(value), previous: false, leaseId: null }) as const
 

@@ -25,8 +25,18 @@ it("the keys of an index name its collection", () => {
   for (const rest of ["", "2:u/", "2:u/x", "02:u//", "9:u//", ":/"]) assert.isNull(findIndexed(`.distkv/index/${rest}`))
 })
 
-it.each(golden)("the entry for $name", ({ entry, hex, on, value }) => {
-  const index = toShape("😀/", on)
+it("the key of a copy has the defaults and the order of nulls, if the index states them", () => {
+  const [spec, defaults] = [{ prefix: "u/", on: ["a", "b", "c", "d"], unique: false }, [null, "/\ud800", -1.5, false]]
+  const plain = '.distkv/index/2:u//plain/["a","b","c","d"]'
+  const withDefaults = `${plain}/defaults/[null,"/\\ud800",-1.5,false]`
+  assert.deepStrictEqual(
+    [{}, { nulls: "first" }, { defaults }, { defaults, nulls: "first" }].map((rest) => toCopyKey({ ...spec, ...rest })),
+    [plain, `${plain}/nulls/first`, withDefaults, `${withDefaults}/nulls/first`]
+  )
+})
+
+it.each(golden)("the entry for $name", ({ defaults, entry, hex, nulls, on, value }) => {
+  const index = toShape("😀/", on, { defaults, nulls } as Partial<IndexSpec>)
   const [key] = toIndexKeys([index], "😀/k\0", hex === undefined ? Buffer.from(value) : Buffer.from(hex, "hex"))
   assert.strictEqual(key, entry === null ? null : `${base}${entry}k\0`)
   if (typeof key === "string") assert.strictEqual(key.slice(findRecordStart(base, on.length, key)), "k\0")

@@ -1,5 +1,5 @@
 /** `distkv indexes`, and the other commands on a collection with an index, against a node in memory. */
-import { Collection, DistKv } from "@distkv/core"
+import { Collection, DistKv, type Txn } from "@distkv/core"
 import { assert, it } from "@effect/vitest"
 import { Effect, Schema } from "effect"
 import { onNode } from "../http/Harness.ts"
@@ -27,7 +27,7 @@ it.live("indexes lists and counts, and --drop removes all keys of one", () =>
     const [id, other] = (yield* showIndexes("--json")).map(([line]) => JSON.parse(line!).id as string)
     assert.deepStrictEqual(yield* showIndexes("--count"), [
       ["ID", "PREFIX", "FIELDS", "UNIQUE", "RECORDS", "ENTRIES", "STATE"],
-      [id, "users/", "mail", "yes", "3", "2", "ready (found 1 duplicates)"],
+      [id, "users/", "mail", "yes", "3", "2", "ready (has 1 duplicates)"],
       [other, "o\\n", "a.b,c", "no", "0", "0", "ready"]
     ])
     assert.lengthOf(yield* showIndexes("us"), 2)
@@ -36,6 +36,36 @@ it.live("indexes lists and counts, and --drop removes all keys of one", () =>
     assert.match((yield* run("indexes", "--drop", id!)).stdout, /^dropped the unique index of "users\/"/)
     assert.isEmpty(Object.keys(yield* readStore).filter((key) => key.includes(":users/")))
     assert.include((yield* Effect.flip(users.index.byMail.list())).message, "has been dropped")
+  })))
+
+/** Unlike a collection, this declares an index whatever the records hold. */
+const declare = (spec: object) =>
+  DistKv.use((kv) => kv.txn({ index: { action: "declare", prefix: "users/", unique: true, ...spec } } as Txn))
+
+// fails-with: indexes-hides-defaults
+it.live("indexes shows defaults and the order of nulls", () =>
+  onNode(Effect.fnUntraced(function*() {
+    const spec = { on: ["team", "plan", "isActive"], defaults: [null, "free", false], nulls: "first" }
+    yield* declare(spec)
+    assert.strictEqual((yield* showIndexes())[1]![2], 'team,plan="free",isActive=false (nulls first)')
+    assert.deepInclude(JSON.parse((yield* run("indexes", "--json")).stdout), spec)
+  })))
+
+// fails-with: indexes-counts-repaired-records
+it.live("indexes stops counting a duplicate or an overlong record once it is repaired", () =>
+  onNode(Effect.fnUntraced(function*() {
+    const kv = yield* DistKv
+    const mails = ["a", "a", "a", null, null, "x".repeat(1024), "y".repeat(1024)]
+    yield* kv.setMany(mails.map((mail, n) => [`users/${n}`, JSON.stringify({ team: "red", mail })]))
+    yield* declare({ on: ["team", "mail"], nulls: "first" })
+    const showState = Effect.map(showIndexes(), (lines) => lines[1]!.at(-1))
+    assert.strictEqual(yield* showState, "ready (has 2 duplicates, leaves out 2 overlong records)")
+    yield* kv.set("users/1", '{"team":"red","mail":"b"}')
+    yield* kv.set("users/5", '{"team":"red","mail":"x"}')
+    assert.strictEqual(yield* showState, "ready (has 1 duplicates, leaves out 1 overlong records)")
+    for (const key of ["users/2", "users/6"]) yield* kv.delete(key)
+    assert.strictEqual(yield* showState, "ready")
+    assert.include(JSON.parse((yield* run("indexes", "--json")).stdout), { duplicates: 0, overlong: 0 })
   })))
 
 // fails-with: import-copies-entries

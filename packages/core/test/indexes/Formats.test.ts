@@ -18,10 +18,10 @@ const toText = (text: string): string => toHex(Buffer.from(text))
 const header = "0000000001190000".padEnd(2 * recordHeaderBytes, "0")
 
 /** The prefix "ü/", and the fields "mail" and "a.b". */
-const texts = "0300c3bc2f" + "04006d61696c" + "0300612e62"
+const texts = ["0300c3bc2f", "04006d61696c", "0300612e62"].join("")
 
 /** The row of the index 3, which has filled one record and goes on at "ü/b", up to its definition. */
-const rowStart = "00000000000000030007000000000000" + "0100" + "01".padEnd(48, "0") + "0400c3bc2f62"
+const rowStart = ["00000000000000030007000000000000", "0100", "01".padEnd(48, "0"), "0400c3bc2f62"].join("")
 
 const encodeRow = (level: number, declaration: Command): string => {
   const machine = startMachine(level)

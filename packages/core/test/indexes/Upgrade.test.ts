@@ -75,6 +75,22 @@ describe("before the upgrade is finished", () => {
   })
 })
 
+it("a cluster of 0.9.0 can be rolled back for 24 hours, and then takes an index with nulls", () => {
+  const { cluster, follower } = startAtLevel5()
+  const restartAfter = (hours: number): void => {
+    cluster.run(3000)
+    for (const id of cluster.ids) cluster.crash(id)
+    cluster.run(hours * 3_600_000)
+    for (const id of cluster.ids) cluster.restart(id)
+    cluster.run(4000)
+  }
+  restartAfter(23.9)
+  assert.strictEqual(cluster.call(follower, DistKv.use((kv) => kv.status)).upgrade?.rollbackTo, "0.9.0")
+  assert.include(cluster.call(follower, explain(declare({ nulls: "first" }))), "cannot be declared yet")
+  restartAfter(0.2)
+  assert.include(cluster.call(follower, declare({ nulls: "first" }))[0], { nulls: "first" })
+})
+
 // fails-with: declaration-trusts-a-stale-level
 it("a follower that has not heard of the finish yet declares an index with nulls", () => {
   const { cluster, follower, leader } = startAtLevel5()

@@ -119,16 +119,6 @@ describe.each([[0, { features: feature.past - 1 }], [4, { features: ownFeatures,
   }
 )
 
-it.each([1, 3])("a cluster of 0.9.0 with %i nodes can be rolled back for 24 hours, and then has level 6", (nodes) => {
-  const cluster = start(nodes, { stored: { features: ownFeatures, level: 5 } })
-  cluster.network.levels.set(6)
-  cluster.run(1000)
-  restartAfter(cluster, 23.9)
-  assert.deepStrictEqual([readLevels(cluster), readUpgrade(cluster)?.rollbackTo], [cluster.ids.map(() => 5), "0.9.0"])
-  restartAfter(cluster, 0.2)
-  assert.deepStrictEqual([readLevels(cluster), readUpgrade(cluster)], [cluster.ids.map(() => 6), undefined])
-})
-
 it("a claim without a lease, which clients of 0.9.0 send before a pause, succeeds and changes nothing", () => {
   const cluster = start()
   const nothing = { lease: null, limit: 0, now: 0, maxRunning: 0, suspects: "stop", sole: false, after: [] }

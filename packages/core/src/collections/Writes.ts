@@ -31,26 +31,29 @@ export const makeWrites = <A, In>(kv: DistKv["Service"], keys: Keyspace<A, In>):
     encoded: Effect.Effect<Uint8Array, InvalidRequest>,
     options: Options
   ) =>
-    Effect.flatMap(isWritable, (isReady) => {
+    Exit.isExit(encoded) && Exit.isFailure(encoded) ? encoded : Effect.flatMap(isWritable, (isReady) => {
       let bytes = Exit.isExit(encoded) && Exit.isSuccess(encoded) ? encoded.value as Uint8Array : null
-      const begin = (rest: Options) => kv.set(key, bytes!, rest)
-      if (isReady && bytes !== null) return begin(options)
+      if (isReady && bytes !== null) return kv.set(key, bytes, options)
       const prepare = Effect.fnUntraced(function*(duration: number): Effect.fn.Return<void, ReadError> {
         const deadline = (yield* now) + duration
         bytes ??= yield* Effect.timeoutOrElse(encoded, { duration, orElse: late })
         if (indexes !== null) yield* indexes.awaitMet(deadline - (yield* now))
       })
-      return order.run({ findKeys: () => toFootprint([key]), options, prepare, begin })
+      return order.run({
+        findKeys: () => toFootprint([key]),
+        options,
+        prepare,
+        begin: (rest) => kv.set(key, bytes!, rest)
+      })
     })
 
   return {
     set: ((key, value, given) => {
-      const options = capture(given)
-      const encoded = keys.encode(key, value)
-      return Effect.flatMapEager(checkOptions(options, optionNames.set), () => keys.checkLease(options)).pipe(
-        Effect.flatMapEager(() => Exit.isExit(encoded) ? encoded : Effect.void),
-        Effect.flatMapEager(() => setEncoded(keys.toFull(key), encoded, options))
-      )
+      const [options, encoded] = [capture(given), keys.encode(key, value)]
+      const checked = options === undefined
+        ? Effect.void
+        : Effect.flatMapEager(checkOptions(options, optionNames.set), () => keys.checkLease(options))
+      return Effect.flatMapEager(checked, () => setEncoded(keys.toFull(key), encoded, options))
     }) as Writes<A, In>["set"],
     update: ((key, f, given) => {
       const initial = copyValue(given?.initial)

@@ -49,7 +49,7 @@ const backgroundPauseMs = 5000
 const backgroundShare = 0.05
 /** A restore takes longer than this. Writes ask again in the background after half of it, and then need not wait. */
 const trustMs = 2000
-/** A restored cluster takes its revision from the clock, which is further ahead than this. It may have the index too. */
+/** A restored cluster may have the index too. Its revision is from the clock, and further ahead than this. */
 const restoredRevisions = 100_000
 
 /** Lookups have no errors of writes. A declaration that has failed can be repeated, whatever its outcome. */

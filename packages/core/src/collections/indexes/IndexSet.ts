@@ -77,7 +77,7 @@ export class IndexSet implements Precondition {
     }
   })
 
-  /** The bytes to store. Fails if an index would not find them by what they read as. It is an `Exit` if the codec's is. */
+  /** The bytes to store, unless an index would not find them by what they read as. An `Exit` if the codec's is. */
   checkRecord(
     bytes: Uint8Array,
     untidy?: { readonly path: string; readonly value: unknown }

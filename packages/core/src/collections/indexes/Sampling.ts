@@ -45,8 +45,8 @@ const tryWriting = (
 }
 
 /**
- * A lookup may have a value as a write is given it: in another case, as a numeral, or as a time in another form. A bound
- * that is text stays as it is, unless it is a time.
+ * A lookup may have a value as a write is given it: in another case, as a numeral, or as a time in another form. A
+ * bound that is text stays as it is, unless it is a time.
  */
 const respell = Effect.fnUntracedEager(function*(
   index: OwnIndex,

@@ -27,11 +27,15 @@ export class RunningCalls {
     return Deferred.await(this.#byKey.get(key)!.ended ??= Deferred.makeUnsafe())
   }
 
+  /** The result is for one run. */
   note<A, E>(key: string, call: Effect.Effect<A, E>): Effect.Effect<A, E> {
-    return Effect.uninterruptibleMask((restore) => {
+    let isBegun = false
+    const begun = Effect.suspend(() => {
+      isBegun = true
       this.begin(key)
-      return Effect.onExit(restore(call), () => Effect.succeed(this.end(key)))
+      return call
     })
+    return Effect.onExitPrimitive(begun, () => isBegun ? void this.end(key) : undefined)
   }
 
   begin(key: string): void {

@@ -26,10 +26,10 @@ export const makeWrites = <A, In>(kv: DistKv["Service"], keys: Keyspace<A, In>):
   const order = CallOrder.of(kv)
   const isWritable = indexes?.isMet ?? met
 
-  const setEncoded = <Options extends CallOptions | undefined>(
+  const setEncoded = (
     key: string,
     encoded: Effect.Effect<Uint8Array, InvalidRequest>,
-    options: Options
+    options: CallOptions | undefined
   ) =>
     Exit.isExit(encoded) && Exit.isFailure(encoded) ? encoded : Effect.flatMap(isWritable, (isReady) => {
       let bytes = Exit.isExit(encoded) && Exit.isSuccess(encoded) ? encoded.value as Uint8Array : null

@@ -90,50 +90,49 @@ export const makeCollectionCall = (
   runner: Runner,
   clockChecks: ClockChecks = new ClockChecks()
 ): DistKv["collection"] =>
-  (<In, A>(
-    prefix: string,
-    schema?: StandardSchema<In, A>,
-    given?: Plain.CollectionOptions & { readonly indexes?: unknown }
-  ): Plain.Collection<A, In> => {
-    const { indexes, ...settings } = capture(given) ?? {}
-    const values = orThrow(
-      makeCollection(kv, prefix, makeCodec(schema, clockChecks, settings), { ...settings, indexes })
-    )
-    const { absent, key, op, present } = values
-    return withSlipChecks<Plain.Collection<A, In>>(kv, runner, describeCollection(prefix), {
-      ...toKeyspaceField(findKeyspace(values)),
-      prefix,
-      key,
-      get: async (key, options) =>
-        Option.getOrNull(await runner.call("read", options, (rest) => values.get(key, rest))),
-      getEntry: async (key, options) =>
-        Option.getOrNull(await runner.call("read", options, (rest) => values.getEntry(key, rest))),
-      getMany: async (keys, options) =>
-        (await runner.call("read", options, (rest) => values.getMany(keys, rest))).map(Option.getOrNull),
-      index: Record.map(
-        values.index as Record<string, AnyIndex<A>>,
-        (index) => withSlipChecks(kv, runner, describeIndexCalls(prefix), toIndex(runner, index))
-      ),
-      set: (key, value, options) => runner.call("write", options, (rest) => values.set(key, value, rest)),
-      update: (key, f, options) =>
-        runner.call("write", options, (rest) => {
-          // The copy of the options has turned instances of classes into plain objects.
-          const initial = options?.initial
-          return values.update(key, f, initial === undefined ? rest : { ...rest, initial })
-        }),
-      delete: (key, options) => runner.call("write", options, (rest) => values.delete(key, rest)),
-      list: (options) => runner.call("read", options, (rest) => values.list(withReport(rest))),
-      entries: (options) => iterate(runner, "finite", options, (rest) => values.entries(withReport(rest)), identity),
-      watch: (options) => iterate(runner, "endless", options, (rest) => values.watch(rest), toMessage),
-      live: async (key, options) =>
-        toLiveValue(runner, ...await runner.acquire(options, (rest) => values.live(key, rest))),
-      liveMap: async (options) => toLiveMap(runner, ...await runner.acquire(options, (rest) => values.liveMap(rest))),
-      absent,
-      present,
-      unchanged: (entry) => values.unchanged(entry as Pick<Entry, "key" | "modRevision">),
-      op: { ...op, set: (key, value, options) => op.set(key, value, options) as SetOp },
-      decode: (entry) =>
-        trackPreparation("decode", runner.observe(undefined, () => values.decode(entry as Entry & typeof entry))),
-      encode: (key, value) => trackPreparation("encode", runner.observe(undefined, () => values.encode(key, value)))
-    })
-  }) as DistKv["collection"]
+<In, A>(
+  prefix: string,
+  schema?: StandardSchema<In, A>,
+  given?: Plain.CollectionOptions & { readonly indexes?: unknown }
+): Plain.Collection<A, In> => {
+  const { indexes, ...settings } = capture(given) ?? {}
+  const values = orThrow(
+    makeCollection(kv, prefix, makeCodec(schema, clockChecks, settings), { ...settings, indexes })
+  )
+  const { absent, key, op, present } = values
+  return withSlipChecks<Plain.Collection<A, In>>(kv, runner, describeCollection(prefix), {
+    ...toKeyspaceField(findKeyspace(values)),
+    prefix,
+    key,
+    get: async (key, options) => Option.getOrNull(await runner.call("read", options, (rest) => values.get(key, rest))),
+    getEntry: async (key, options) =>
+      Option.getOrNull(await runner.call("read", options, (rest) => values.getEntry(key, rest))),
+    getMany: async (keys, options) =>
+      (await runner.call("read", options, (rest) => values.getMany(keys, rest))).map(Option.getOrNull),
+    index: Record.map(
+      values.index as Record<string, AnyIndex<A>>,
+      (index) => withSlipChecks(kv, runner, describeIndexCalls(prefix), toIndex(runner, index))
+    ),
+    set: (key, value, options) => runner.call("write", options, (rest) => values.set(key, value, rest)),
+    update: (key, f, options) =>
+      runner.call("write", options, (rest) => {
+        // The copy of the options has turned instances of classes into plain objects.
+        const initial = options?.initial
+        return values.update(key, f, initial === undefined ? rest : { ...rest, initial })
+      }),
+    delete: (key, options) => runner.call("write", options, (rest) => values.delete(key, rest)),
+    list: (options) => runner.call("read", options, (rest) => values.list(withReport(rest))),
+    entries: (options) => iterate(runner, "finite", options, (rest) => values.entries(withReport(rest)), identity),
+    watch: (options) => iterate(runner, "endless", options, (rest) => values.watch(rest), toMessage),
+    live: async (key, options) =>
+      toLiveValue(runner, ...await runner.acquire(options, (rest) => values.live(key, rest))),
+    liveMap: async (options) => toLiveMap(runner, ...await runner.acquire(options, (rest) => values.liveMap(rest))),
+    absent,
+    present,
+    unchanged: (entry) => values.unchanged(entry as Pick<Entry, "key" | "modRevision">),
+    op: { ...op, set: (key, value, options) => op.set(key, value, options) as SetOp },
+    decode: (entry) =>
+      trackPreparation("decode", runner.observe(undefined, () => values.decode(entry as Entry & typeof entry))),
+    encode: (key, value) => trackPreparation("encode", runner.observe(undefined, () => values.encode(key, value)))
+  })
+}

@@ -1,6 +1,6 @@
 /** The writes of a service, each with its place in the `CallOrder`. Their arguments have not been checked yet. */
 import { Effect } from "effect"
-import type { CallOptions, DistKv, SetOptions, WriteOptions } from "../../DistKv.ts"
+import type { CallOptions, DistKv, WriteOptions } from "../../DistKv.ts"
 import { InvalidRequest } from "../../DistKvError.ts"
 import { findFootprint, type Footprint } from "../../domain/calls/Footprint.ts"
 import type { Command } from "../../domain/Command.ts"
@@ -32,12 +32,12 @@ const orderTxn = (kv: OrderedWrites, order: CallOrder) => (txn: Txn, options?: W
 }
 
 export const orderWrites = (kv: OrderedWrites, order: CallOrder): OrderedWrites => ({
-  set: ((key: string, value: Uint8Array | string, options?: SetOptions) =>
+  set: (key, value, options) =>
     order.run({
       findKeys: () => toFootprint([key]),
       options,
       begin: (rest) => order.writing.note(key, kv.set(key, value, rest))
-    })) as Service["set"],
+    }),
   setMany: (entries, options) =>
     order.run({
       findKeys: () => Array.isArray(entries) ? toFootprint(entries.map((entry) => entry?.[0])) : undefined,

@@ -35,7 +35,10 @@ export class RunningCalls {
       this.begin(key)
       return call
     })
-    return Effect.onExitPrimitive(begun, () => isBegun ? void this.end(key) : undefined)
+    return Effect.onExitPrimitive(begun, () => {
+      if (isBegun) this.end(key)
+      return undefined
+    })
   }
 
   begin(key: string): void {

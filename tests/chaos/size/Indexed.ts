@@ -1,4 +1,4 @@
-/** An index over the records fills through a killed leader, and then the collection is deleted by its prefix. */
+/** A new index over the records gets ready: through a killed leader, or inside one service. */
 import { end, until, Violation } from "@distkv/harness"
 import { awaitLeader, type Deployment, loaderAt, patienceMs, readMetric, startNode } from "./Deployment.ts"
 import { deletePrefix, startAndImport } from "./Life.ts"
@@ -24,7 +24,7 @@ export const playIndexed = async (deployment: Deployment, plain: Records): Promi
     until("the index fills", patienceMs, async () => await countEntries() > share * count || undefined, 200)
 
   // The caller leaves at once. The store continues alone.
-  await phase(deployment, "a third of the filling", async () => {
+  await phase(deployment, "pass, a third of filling", async () => {
     await ask(deployment.loader!, "declareIndex", urls, imported)
     await awaitEntries(1 / 3)
   })
@@ -40,4 +40,17 @@ export const playIndexed = async (deployment: Deployment, plain: Records): Promi
   await checkAll(deployment, changed, count)
   await phase(deployment, "deletion by prefix", () => deletePrefix(deployment, plain.prefix))
   await checkAll(deployment, changed, 0)
+}
+
+/** The pass through the schema runs in the process that declares, so only here does it share the node's container. */
+export const playIndexedService = async (deployment: Deployment, plain: Records): Promise<void> => {
+  const imported = { ...plain, isJson: true }
+  const changed = { ...imported, strides: [47] }
+  await startAndImport(deployment, imported)
+  await phase(deployment, "pass through the schema", () => ask(deployment.loader!, "declareIndex", [], imported))
+  await phase(deployment, "filling, with overwrites", async () => {
+    await ask(deployment.loader!, "write", changed)
+    await ask(deployment.loader!, "awaitIndex", [], changed)
+  })
+  await checkAll(deployment, changed, plain.count)
 }

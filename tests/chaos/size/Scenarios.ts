@@ -2,7 +2,7 @@
 import { playCold, playCompared } from "./ColdDisks.ts"
 import type { Deployment } from "./Deployment.ts"
 import { playExport } from "./Export.ts"
-import { playIndexed } from "./Indexed.ts"
+import { playIndexed, playIndexedService } from "./Indexed.ts"
 import { playExpiring, playLife, playOrdered } from "./Life.ts"
 import type { Records } from "./programs/Records.ts"
 import type { Way } from "./programs/Stores.ts"
@@ -35,5 +35,9 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["compared", define("two packages read 200,000 records there", { count: 200_000, nodes: 1, run: playCompared })],
   ["ten-million", define("ten million ordered records on one node", { count: 10_000_000, nodes: 1, run: playOrdered })],
   ["indexed", define("an index fills through a killed leader", { bytes: 250, nodes: 3, run: playIndexed })],
-  ["export", define("a million records go into another cluster, whose leader is killed", { nodes: 3, run: playExport })]
+  [
+    "export",
+    define("a million records go into another cluster, whose leader is killed", { nodes: 3, run: playExport })
+  ],
+  ["indexed-open", define("a service gets an index", { bytes: 250, way: "open", nodes: 1, run: playIndexedService })]
 ])

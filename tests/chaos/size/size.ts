@@ -2,7 +2,7 @@
 import { checkOut } from "@distkv/harness"
 import { readdirSync, rmSync, statSync } from "node:fs"
 import { basename, join, resolve } from "node:path"
-import { installTarball, linkProject, packCheckout, type Project } from "../client/Projects.ts"
+import { installTarball, linkProject, packCheckout, type Project, withVersionsOf } from "../client/Projects.ts"
 import { parsePositive, readOwnOptions, UsageError } from "../run/Options.ts"
 import { isPassed } from "../run/Report.ts"
 import { type Outcome, playInSandbox } from "../sandbox/Sandbox.ts"
@@ -16,7 +16,7 @@ const help = `usage: npm run chaos -- size [options]
 
 The stores are large, so without --keep only the logs remain after a failure.
 
-  --package PATH   a packed file, or a project that has installed one (default: pack the checkout)
+  --package PATH   a packed file, or a project that has installed one and zod (default: pack the checkout)
   --against PATH   the same for the other package in compared (default: pack ${lastRelease})
   --scale X        multiplies the number of records (default 1)
   --nodes N        1 or 3 (the default), where a scenario has a choice
@@ -44,7 +44,7 @@ const install = (directory: string, path: string): Project => {
   const programs = join(import.meta.dirname, "programs")
   return statSync(path).isDirectory()
     ? linkProject(directory, resolve(path), programs)
-    : installTarball(directory, resolve(path), [], programs)
+    : installTarball(directory, resolve(path), withVersionsOf("examples", "zod"), programs)
 }
 
 const playAndClean = async (name: string, setup: Setup, keep: boolean): Promise<Outcome> => {

@@ -1,28 +1,40 @@
-/** The records as a collection with a unique index on their addresses. */
-import type { DistKv } from "distkv/promises"
+/** The records as a collection with a schema, and a unique index on their addresses. */
+import type { DistKv, StandardSchema } from "distkv/promises"
+import { createRequire } from "node:module"
 import { emailOf, keyOf, nowMs, type Records, scatter } from "./Records.ts"
+import { withPromises } from "./Stores.ts"
+
+interface User {
+  readonly email: string
+  readonly text: string
+}
 
 const patient = { timeout: "60s" } as const
+const stallMs = 60_000
 
-const withIndex = async <A>(
-  endpoints: ReadonlyArray<string>,
-  { prefix }: Records,
-  use: (users: ReturnType<typeof openUsers>) => Promise<A>
-): Promise<A> => {
-  const { connect } = await import("distkv/promises")
-  await using kv = await connect({ endpoints })
-  return await use(openUsers(kv, prefix))
+/** Zod is installed for the run, and is loaded only here, because it counts as the memory of an embedded node. */
+const makeSchema = (): StandardSchema<User, User> => {
+  const { z } = createRequire(import.meta.url)("zod")
+  return z.object({ email: z.email(), text: z.string() })
 }
 
 const openUsers = (kv: DistKv, prefix: string) =>
-  kv.collection(prefix, undefined, { indexes: { byEmail: { on: ["email"], unique: true } } })
+  kv.collection(prefix, makeSchema(), { indexes: { byEmail: { on: ["email"], unique: true } } })
 
-/** Returns once the store is filling the index, as the error of a wait tells. */
+const withIndex = <A>(
+  endpoints: ReadonlyArray<string>,
+  { prefix }: Records,
+  use: (users: ReturnType<typeof openUsers>) => Promise<A>
+): Promise<A> => withPromises(endpoints, (kv) => use(openUsers(kv, prefix)))
+
+/** Returns once the pass through the schema has ended and the store is filling the index, as the errors of waits tell. */
 export const declareIndex = (endpoints: ReadonlyArray<string>, records: Records): Promise<void> =>
   withIndex(endpoints, records, async ({ index: { byEmail } }) => {
-    for (const deadline = nowMs() + 60_000;;) {
-      const ended = await byEmail.ready({ timeout: "1s" }).then(() => "it was ready at once", String)
-      if (/has indexed \d+ of the older records/.test(ended)) return
+    for (let [checked, deadline] = [0, nowMs() + stallMs];;) {
+      const ended = await byEmail.ready({ timeout: "200ms" }).then(() => "it was ready at once", String)
+      if (checked > 0 && /has indexed \d+ of the older records/.test(ended)) return
+      const count = Number(/has checked (\d+) of the older records/.exec(ended)?.[1])
+      if (count > checked) [checked, deadline] = [count, nowMs() + stallMs]
       if (!ended.includes("within the timeout") || nowMs() > deadline) throw new Error(ended)
     }
   })

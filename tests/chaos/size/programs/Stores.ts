@@ -46,11 +46,25 @@ const buildLayer = async (): Promise<Store> => {
   }
 }
 
+let embedded: DistKv | undefined
+
+/** Uses the node that this process has opened, or else a client that is closed afterwards. */
+export const withPromises = async <A>(
+  endpoints: ReadonlyArray<string>,
+  use: (kv: DistKv) => Promise<A>
+): Promise<A> => {
+  if (embedded !== undefined) return await use(embedded)
+  const { connect } = await import("distkv/promises")
+  await using kv = await connect({ endpoints })
+  return await use(kv)
+}
+
 /** Only the chosen API is loaded, because the other would count as the node's memory. */
 export const openStore = async (way: Way, endpoints: ReadonlyArray<string>): Promise<Store> => {
   if (way === "layer") return await buildLayer()
   const { connect, Op, open } = await import("distkv/promises")
   const kv = await (way === "open" ? open({ dataDir: process.env["DATA_DIR"]! }) : connect({ endpoints }))
+  if (way === "open") embedded = kv
   return {
     ...kv,
     lockAndRelease: async (name, options) => (await kv.lock(name, options)).release(),

@@ -68,9 +68,11 @@ export const playIndexes = async ({ figures, nodes, problems }: Trial, setup: Tr
     await demand(setEmail(`second${n}@example.com`))
     const { isOk, output } = await setEmail("ann@example.com")
     console.log(`  ${name}: ${output.trim()}`)
-    if (isOk || !/same value in the unique index of .*users.* on .*email/.test(output)) {
-      problems.push(`${name} got no clear refusal: ${output}`)
-    }
+    // An import continues with its other records, so it succeeds, and lists this one.
+    const isClear = name === "distkv import"
+      ? isOk && output.includes(`skipped 1 key whose unique value another record has: users/writer${n}`)
+      : !isOk && /same value in the unique index of .*users.* on .*email/.test(output)
+    if (!isClear) problems.push(`${name} got no clear refusal: ${output}`)
     expected.push([`writer${n}`, { email: `second${n}@example.com` }])
     await checkIndex(`after ${name}`, urls[n % urls.length]!)
   }

@@ -17,7 +17,7 @@ import { mkdtempSync, rmSync } from "node:fs"
 import { tmpdir } from "node:os"
 import { join } from "node:path"
 import { parseArgs } from "node:util"
-import { type Build, Cluster, current, fail, names } from "./upgrades/Cluster.ts"
+import { type Build, Cluster, fail, names } from "./upgrades/Cluster.ts"
 import { Load } from "./upgrades/Load.ts"
 import { refuseBothWays } from "./upgrades/Refusal.ts"
 import { floorRelease, lastRelease, refusedRelease, supportedReleases } from "./upgrades/Releases.ts"
@@ -50,14 +50,19 @@ const readOptions = (): { readonly old?: string; readonly unfinished?: boolean; 
   }
 }
 
-const install = (revision: string): Build => ({ name: revision, program: checkOut(revision).program })
+const install = (revision: string): Build => ({ name: revision, ...checkOut(revision) })
 
 const checkDirectories = async (cluster: Cluster): Promise<void> => {
-  for (const name of names) await cluster.stop(name)
+  // The leader stops last, so that no election adds an entry. Only digests of the same entry can be compared.
+  const { leader } = await cluster.readStatus("n1")
+  for (const name of names.toSorted((a, b) => Number(a === leader) - Number(b === leader))) await cluster.stop(name)
+  const digests = new Map<string, string | null>()
   for (const name of names) {
-    const report = cluster.runCommand(current, name, "verify", "--json")
-    const { state } = JSON.parse(report) as { readonly state: { readonly digest: string | null } }
-    if (state.digest === null) fail(`${name} has no digest of its state`)
+    const { applied, digest } = (await cluster.verify(name)).state
+    console.log(`${name} ends at entry ${applied} with the digest ${digest}`)
+    if (digest === null) fail(`${name} has no digest of its state`)
+    if ((digests.get(applied) ?? digest) !== digest) fail(`${name} differs from another node at entry ${applied}`)
+    digests.set(applied, digest)
     if (cluster.readLog(name).includes("violated the protocol")) fail(`${name} could not read a message of a peer`)
   }
 }

@@ -4,6 +4,8 @@ import {
   isAlive,
   logFileFor,
   programFile,
+  readOutput,
+  repository,
   shareKeys,
   type SpawnedNode,
   spawnNode,
@@ -17,8 +19,11 @@ import { join } from "node:path"
 export interface Build {
   /** A version or a commit. */
   readonly name: string
+  /** Its checkout. */
+  readonly root: string
   /** Its `distkv.mjs`. */
   readonly program: string
+  readonly env?: Readonly<Record<string, string>>
 }
 
 export interface Upgrade {
@@ -32,6 +37,19 @@ interface Status {
   readonly members: ReadonlyArray<{ readonly id: string; readonly voter: boolean; readonly address: string }>
 }
 
+interface Entry {
+  readonly key: string
+  /** In base64. */
+  readonly value: string
+  readonly modRevision: string
+}
+
+/** What `distkv verify` finds in a directory. */
+interface Verified {
+  readonly log: { readonly last: string }
+  readonly state: { readonly applied: string; readonly digest: string | null }
+}
+
 interface Node {
   readonly build: Build
   readonly child: ChildProcess
@@ -40,9 +58,12 @@ interface Node {
   readonly logStart: number
 }
 
-export const current: Build = { name: "new", program: programFile }
+export const current: Build = { name: "new", root: repository, program: programFile }
 export const names: ReadonlyArray<string> = ["n1", "n2", "n3"]
 export const limitMs = 30_000
+
+/** For a node that is going to be killed, so that it leaves much of its log to replay. */
+export const delayCheckpoints = (build: Build): Build => ({ ...build, env: { DISTKV_CHECKPOINT_INTERVAL: "1m" } })
 
 /** A directory that is no member, and whose key the members know. */
 const late = "late"
@@ -80,8 +101,29 @@ export class Cluster {
     return status === 0 ? stdout : fail(`${args.join(" ")} failed on ${name} (${build.name}): ${stdout}${stderr}`)
   }
 
+  async verify(name: string, { program }: Build = current): Promise<Verified> {
+    const flags = ["--json", "--data-dir", join(this.#home, name)]
+    return JSON.parse(await readOutput([process.execPath, program, "verify", ...flags]))
+  }
+
+  findUrl(name: string): string {
+    return this.#find(name).url
+  }
+
   request(name: string, target: string, init: RequestInit = {}): Promise<Response> {
-    return fetch(`${this.#find(name).url}${target}`, { signal: AbortSignal.timeout(10_000), ...init })
+    return fetch(`${this.findUrl(name)}${target}`, { signal: AbortSignal.timeout(10_000), ...init })
+  }
+
+  async list(name: string, prefix: string, consistency: string = "linearizable"): Promise<ReadonlyArray<Entry>> {
+    const found: Array<Entry> = []
+    for (const query = new URLSearchParams({ prefix, consistency, limit: "1000" });;) {
+      const reply = await this.request(name, `/v1/kv?${query.toString()}`)
+      if (!reply.ok) fail(`${name} cannot list its keys: ${await reply.text()}`)
+      const { entries, more } = await reply.json() as { readonly entries: ReadonlyArray<Entry>; readonly more: boolean }
+      found.push(...entries)
+      if (!more) return found
+      query.set("after", entries.at(-1)!.key)
+    }
   }
 
   async readStatus(name: string): Promise<Status> {
@@ -134,6 +176,19 @@ export class Cluster {
     if (child.exitCode !== 0) fail(`${name} (${build.name}) stopped with ${child.exitCode ?? child.signalCode}`)
   }
 
+  /** Kills a node, so that this build must replay its log from the last checkpoint. */
+  async crash(name: string, build: Build): Promise<void> {
+    const killed = this.#find(name)
+    this.serving.delete(name)
+    this.#nodes.delete(name)
+    await end(killed.child)
+    const { log, state } = await this.verify(name, build)
+    console.log(
+      `${name}: ${build.name} replays the entries after ${state.applied} up to ${log.last} of ${killed.build.name}`
+    )
+    await this.launch(name, build)
+  }
+
   /** Stops these nodes at once, and starts them with this build. */
   async recreate(build: Build, which: ReadonlyArray<string> = names): Promise<void> {
     await Promise.all(which.map((name) => this.stop(name)))
@@ -171,10 +226,11 @@ export class Cluster {
     return ["--node-id", name, "--join", (await this.readStatus("n1")).members[0]!.address]
   }
 
-  #spawn(name: string, { program }: Build, flags: ReadonlyArray<string>): SpawnedNode {
+  #spawn(name: string, { env, program }: Build, flags: ReadonlyArray<string>): SpawnedNode {
     return spawnNode({
       program: [process.execPath, program],
       dataDir: join(this.#home, name),
+      env,
       flags: [
         ...["--raft", "127.0.0.1:0", "--http", "127.0.0.1:0"],
         ...["--election-timeout", "600ms", "--heartbeat", "100ms", "--disk-reserve", "0", ...flags]

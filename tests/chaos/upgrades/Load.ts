@@ -1,16 +1,14 @@
-/** Clients that write new keys while a cluster changes its builds, and the audit of those keys. */
+/** Clients that write new records while a cluster changes its builds, and the audit of those records. */
 import { until } from "@distkv/harness"
 import { type Build, type Cluster, fail, names } from "./Cluster.ts"
-
-interface Page {
-  readonly more: boolean
-  readonly entries: ReadonlyArray<{ readonly key: string; readonly value: string }>
-}
+import { makeUser, prefix, toKey } from "./Users.ts"
 
 const clients = [0, 1, 2]
 
 export class Load {
   readonly acknowledged: Map<string, string> = new Map()
+  /** The number of the last acknowledged record. */
+  lastNumber: number = 0
   readonly #cluster: Cluster
   #isRunning = false
   #sent = 0
@@ -50,6 +48,13 @@ export class Load {
     await this.awaitProgress()
   }
 
+  /** The node must not lead, because an election could cost more writes. */
+  async crash(name: string, build: Build): Promise<void> {
+    this.#interruptions++
+    await this.#cluster.crash(name, build)
+    await this.awaitProgress()
+  }
+
   async restartEach(build: Build): Promise<void> {
     for (const name of names) await this.restart(name, build)
   }
@@ -62,7 +67,8 @@ export class Load {
   /** Each of these nodes must have every acknowledged write. With `stale`, it needs no leader for that. */
   async audit(which: ReadonlyArray<string> = names, consistency: string = "linearizable"): Promise<void> {
     for (const name of which) {
-      const found = await this.#list(name, consistency)
+      const entries = await this.#cluster.list(name, prefix, consistency)
+      const found = new Map(entries.map(({ key, value }) => [key, atob(value)]))
       for (const [key, value] of this.acknowledged) {
         if (found.get(key) !== value) fail(`${name} has ${key} = ${found.get(key)}, but ${value} was acknowledged`)
       }
@@ -80,28 +86,17 @@ export class Load {
     while (this.#isRunning) {
       const number = this.#sent++
       const serving = [...this.#cluster.serving]
-      const [key, body] = [`k${number}`, `${number}`]
+      const [key, body] = [prefix + toKey(number), JSON.stringify(makeUser(number))]
       const sent = this.#cluster.request(serving[number % serving.length]!, `/v1/kv/${key}?timeout=3s`, {
         method: "PUT",
         body
       })
       if (await sent.then(({ ok }) => ok, () => false)) {
         this.acknowledged.set(key, body)
+        this.lastNumber = number
         this.#longestGapMs = Math.max(this.#longestGapMs, performance.now() - last)
         last = performance.now()
       } else this.#failed++
-    }
-  }
-
-  async #list(name: string, consistency: string): Promise<ReadonlyMap<string, string>> {
-    const found = new Map<string, string>()
-    for (let after = "";;) {
-      const reply = await this.#cluster.request(name, `/v1/kv?limit=1000&consistency=${consistency}${after}`)
-      if (!reply.ok) fail(`${name} cannot list its keys: ${await reply.text()}`)
-      const { entries, more } = await reply.json() as Page
-      for (const { key, value } of entries) found.set(key, Buffer.from(value, "base64").toString())
-      if (!more) return found
-      after = `&after=${encodeURIComponent(entries.at(-1)!.key)}`
     }
   }
 }

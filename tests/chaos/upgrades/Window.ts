@@ -3,6 +3,7 @@ import { ownLevel } from "@distkv/core/internal"
 import { until } from "@distkv/harness"
 import { setTimeout as sleep } from "node:timers/promises"
 import { type Build, type Cluster, current, expectText, fail, names } from "./Cluster.ts"
+import type { Indexes } from "./Indexes.ts"
 import { findWayBack } from "./Releases.ts"
 
 /** Waits until each node names this release as the cluster's way back, or none. */
@@ -37,7 +38,7 @@ const checkOpenWay = async (cluster: Cluster, old: Build): Promise<void> => {
   await awaitWayBack(cluster, undefined)
 }
 
-const checkClosingWay = async (cluster: Cluster, old: Build): Promise<void> => {
+const checkClosingWay = async (cluster: Cluster, indexes: Indexes, old: Build): Promise<void> => {
   const first = await awaitWindow(cluster, old)
   await cluster.recreate(current)
   if (await awaitWindow(cluster, old) !== first) fail("a restart has begun the 24 hours anew")
@@ -47,8 +48,10 @@ const checkClosingWay = async (cluster: Cluster, old: Build): Promise<void> => {
   await sleep(2000)
   await cluster.recreate(current)
   if (await awaitWindow(cluster, old) <= first) fail("the 24 hours went on through a rollback")
-  finish(cluster, current)
-  await awaitWayBack(cluster, undefined)
+  await indexes.checkAround(() => {
+    finish(cluster, current)
+    return awaitWayBack(cluster, undefined)
+  })
   expectText("an old node that joins", await cluster.tryToJoin(old), `it does not support level ${ownLevel}`)
   // The orderly stop leaves the finish in the node's own data.
   await cluster.stop("n1")
@@ -57,5 +60,5 @@ const checkClosingWay = async (cluster: Cluster, old: Build): Promise<void> => {
 }
 
 /** `old` must be a release. */
-export const checkWindow = (cluster: Cluster, old: Build): Promise<void> =>
-  findWayBack(old.name) === undefined ? checkOpenWay(cluster, old) : checkClosingWay(cluster, old)
+export const checkWindow = (cluster: Cluster, indexes: Indexes, old: Build): Promise<void> =>
+  findWayBack(old.name) === undefined ? checkOpenWay(cluster, old) : checkClosingWay(cluster, indexes, old)

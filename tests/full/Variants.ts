@@ -140,7 +140,7 @@ const chaosSlices = new Map([
 ])
 
 /** Estimates that are far from ten minutes. */
-const chaosMinutes: Readonly<Record<string, number>> = { client: 14, shop: 22 }
+const chaosMinutes: Readonly<Record<string, number>> = { client: 15, shop: 22 }
 
 const chaosCommands = system(process.execPath, join(repository, "tests/chaos/main.ts"), "--list").trim().split("\n")
 

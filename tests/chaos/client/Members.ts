@@ -9,6 +9,7 @@ import type { FaultName } from "./Faults.ts"
 import { auditLoad } from "./LoadAudit.ts"
 import { type ClusterNode, Nodes } from "./Nodes.ts"
 import type { LoadRecord, LoadSetup, MemberRequest, TimedCall } from "./programs/Record.ts"
+import type { RolloutRequest } from "./programs/rollout.ts"
 import type { Project } from "./Projects.ts"
 import type { Trial, TrialSetup } from "./Trial.ts"
 
@@ -37,10 +38,15 @@ export const embedNodes = (nodes: Nodes, { directory }: Project, ...flags: Reado
     node.hasIpc = true
   })
 
-const ask = async ({ child, id }: ClusterNode, request: MemberRequest | "finish"): Promise<unknown> => {
+/** Sends a message to the service of a node, and returns its reply. */
+export const ask = async ({ child, id }: ClusterNode, request: MemberRequest | RolloutRequest): Promise<unknown> => {
   if (child?.connected !== true) throw new Violation(`${id} has ended`)
   child.send(request)
-  const message = await Promise.race([once(child, "message"), once(child, "exit").then(() => undefined)])
+  // Otherwise each request would leave a listener for the exit.
+  const waiting = new AbortController()
+  const { signal } = waiting
+  const exit = once(child, "exit", { signal }).then(() => undefined)
+  const message = await Promise.race([once(child, "message", { signal }), exit]).finally(() => waiting.abort())
   if (message === undefined) throw new Violation(`${id} has ended`)
   return message[0]
 }

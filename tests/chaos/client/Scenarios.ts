@@ -11,6 +11,7 @@ import { playIndexes } from "./Indexes.ts"
 import { blockAllServices, embedNodes, silenceLeaders } from "./Members.ts"
 import type { NodesOptions } from "./Nodes.ts"
 import type { Project } from "./Projects.ts"
+import { playRollout, prepareRollout } from "./Rollout.ts"
 import { routes, type Trial, type TrialSetup } from "./Trial.ts"
 
 export interface Scenario extends Omit<NodesOptions, "program"> {
@@ -154,6 +155,13 @@ const indexes: Scenario = {
   run: playIndexes
 }
 
+const rollout: Scenario = {
+  description: "three services get a field with a default and indexes on it, while the old ones keep writing",
+  isOnLoopback: true,
+  prepare: prepareRollout,
+  run: playRollout
+}
+
 export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["crashes", eachNode("each node in turn is killed, then stopped", ["killed", "stopped"])],
   [
@@ -168,6 +176,7 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["disk", disk],
   ["thread", thread],
   ["indexes", indexes],
+  ["rollout", rollout],
   ["silent", silent],
   ["blocked", blocked],
   ["old-nodes", oldNodes],

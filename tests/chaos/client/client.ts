@@ -6,7 +6,7 @@ import { trySystem } from "../run/Resources.ts"
 import { type Outcome, playInSandbox } from "../sandbox/Sandbox.ts"
 import { checkNames, describeSeries, runSeries, seriesOptions } from "../sandbox/Series.ts"
 import { faults } from "./Faults.ts"
-import { installRelease, installTarball, packCheckout } from "./Projects.ts"
+import { installRelease, installTarball, packCheckout, withVersionsOf } from "./Projects.ts"
 import { scenarios } from "./Scenarios.ts"
 import { routes, type TrialSetup } from "./Trial.ts"
 
@@ -35,7 +35,7 @@ export const client = async (args: ReadonlyArray<string>): Promise<void> => {
   }
   await runSeries("client", scenarios, values, async (chosen, directory) => {
     const tarball = values.tarball === undefined ? packCheckout(join(directory, "packed")) : resolve(values.tarball)
-    const current = installTarball(join(directory, "current"), tarball)
+    const current = installTarball(join(directory, "current"), tarball, withVersionsOf("examples", "zod"))
     const versions = new Set(chosen.flatMap(([, { releases = [] }]) => releases))
     const releases = new Map(
       [...versions].map((version) => [version, installRelease(join(directory, version), version)])

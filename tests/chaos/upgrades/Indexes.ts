@@ -1,4 +1,4 @@
-/** The indexes that the older build has declared serve through its upgrade unchanged, for the clients of both builds. */
+/** The indexes of the older build serve through its upgrade unchanged, for the clients of both builds. */
 import { indexRoot } from "@distkv/core/internal"
 import { spawnChild } from "@distkv/harness"
 import type { ChildProcess } from "node:child_process"

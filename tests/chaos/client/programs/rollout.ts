@@ -1,6 +1,6 @@
 /**
- * A service with a node, which creates and updates users until it is told to finish: `rollout.ts old|new FLAGS`. The new
- * version has the field `plan`, with a default, and two indexes that state it.
+ * A service with a node, which creates and updates users until it is told to finish: `rollout.ts old|new FLAGS`. The
+ * new version has the field `plan`, with a default, and two indexes that state it.
  */
 import { type CollectionPage, type IndexListOptions, open, type StandardSchema } from "distkv/promises"
 import { renameSync, writeFileSync } from "node:fs"

@@ -27,7 +27,7 @@ const withIndex = <A>(
   use: (users: ReturnType<typeof openUsers>) => Promise<A>
 ): Promise<A> => withPromises(endpoints, (kv) => use(openUsers(kv, prefix)))
 
-/** Returns once the pass through the schema has ended and the store is filling the index, as the errors of waits tell. */
+/** Returns once the records are checked and the store is filling the index, as the errors of waits tell. */
 export const declareIndex = (endpoints: ReadonlyArray<string>, records: Records): Promise<void> =>
   withIndex(endpoints, records, async ({ index: { byEmail } }) => {
     for (let [checked, deadline] = [0, nowMs() + stallMs];;) {

@@ -85,7 +85,7 @@ export class Indexes {
   /** The older node must not take the definition for one without a default. */
   async refuseDefault(oldNode: string, newNode: string): Promise<void> {
     if (this.#old.name !== narrowRelease) return
-    await this.#expectRefusal(oldNode, "byPlan", "InvalidRequest")
+    await this.#expectRefusal(oldNode, "byPlan", advice)
     await this.#expectRefusal(newNode, "byPlan", advice)
   }
 

@@ -4,7 +4,9 @@ import { type InvalidRequest, OutcomeUnknown, type WriteError } from "../DistKvE
 import type { Command, Outcome } from "../domain/Command.ts"
 import {
   describeIndex,
+  explainUnfinished,
   findIndexLimits,
+  finishUpgrade,
   type IndexSpec,
   type IndexStatus,
   isExtended,
@@ -39,14 +41,12 @@ const toStatus = (index: Index): IndexStatus => {
   return { ...toSpec(index), id, state, filled, duplicates, overlong }
 }
 
-const finishUpgrade = "finish the upgrade of the cluster, with `distkv upgrade --finish`"
-
 const toCommand = ({ state }: RaftNode, change: Change, owner: string | null): Checked<Command> => {
   if (change.action === "drop") return { _tag: "DropIndex", id: change.id, prefix: change.prefix }
   const command = { _tag: "DeclareIndex", spec: toSpec(change), most: chooseStep(state.parts.turnWork) } as const
   if (extendsIndexes(state.machine.membership)) return owner === null ? command : { ...command, owner }
   return isExtended(change)
-    ? invalid(`${describeIndex(change)} cannot be declared yet. For defaults and nulls, ${finishUpgrade}`)
+    ? invalid(explainUnfinished(change))
     : command
 }
 

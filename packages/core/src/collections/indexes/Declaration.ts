@@ -18,7 +18,14 @@ import { Clock, Duration, Effect, Exit, Result } from "effect"
 import type { DistKv } from "../../DistKv.ts"
 import { DeadlineExceeded, InvalidRequest, type ReadError, type ServiceError } from "../../DistKvError.ts"
 import type { Entry } from "../../domain/Entry.ts"
-import { describeIndex, type IndexSpec, type IndexStatus, isSameSpec } from "../../domain/indexes/Definition.ts"
+import {
+  describeIndex,
+  explainUnfinished,
+  type IndexSpec,
+  type IndexStatus,
+  isExtended,
+  isSameSpec
+} from "../../domain/indexes/Definition.ts"
 import { findIndexStatuses, type IndexRequest } from "../../domain/indexes/IndexRequest.ts"
 import { toCopyKey } from "../../domain/indexes/Layout.ts"
 import { monotonicMs } from "../../domain/Milliseconds.ts"
@@ -54,6 +61,10 @@ const restoredRevisions = 100_000
 
 /** Lookups have no errors of writes. A declaration that has failed can be repeated, whatever its outcome. */
 const toReadError = (spec: IndexSpec, error: ServiceError): ReadError => {
+  // A node of the last level refuses the fields that it does not know, and cannot tell why.
+  if (error._tag === "InvalidRequest" && isExtended(spec) && error.message.includes("excess property")) {
+    return invalid(explainUnfinished(spec))
+  }
   if (error._tag === "InvalidRequest") return error
   if (error._tag === "Shutdown" || error._tag === "StorageFailed" || error._tag === "NoLeader") return error
   return invalid(`${describeIndex(spec)} cannot be declared: ${error.message}`)

@@ -130,3 +130,9 @@ export const describeIndex = ({ defaults, nulls, on, prefix, unique }: IndexSpec
   return `the ${unique ? "unique " : ""}index of ${JSON.stringify(prefix)} on ${JSON.stringify(fields)}` +
     (nulls === undefined ? "" : " with nulls first")
 }
+
+export const finishUpgrade: string = "finish the upgrade of the cluster, with `distkv upgrade --finish`"
+
+/** The refusal of an extended index below its level. */
+export const explainUnfinished = (spec: IndexSpec): string =>
+  `${describeIndex(spec)} cannot be declared yet. For defaults and nulls, ${finishUpgrade}`

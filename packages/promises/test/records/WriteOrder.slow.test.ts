@@ -102,7 +102,7 @@ it("a write that has waited in one handle of a directory stays behind one that w
   const [gate, checked] = [Promise.withResolvers<boolean>(), Promise.withResolvers<void>()]
   const update = b.collection("n/", z.int().refine(() => gate.promise)).update("a", (n) => n, { initial: 0, timeout })
   const late = a.collection("n/", z.int().refine(async () => checked.resolve() === undefined))
-  const writes = [update, a.set("n/a", "1", { timeout }), late.set("a", 2, { timeout })]
+  const writes = [update, a.delete("n/a", { timeout }), late.set("a", 2, { timeout })]
   await checked.promise
   await a.set("other", "", { timeout })
   gate.resolve(true)

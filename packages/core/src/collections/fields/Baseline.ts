@@ -90,7 +90,7 @@ export const keepUntouched = Effect.fnUntracedEager(function*<A, In>(
     if (lost !== undefined) {
       return yield* Effect.fail(
         `it would lose ${describe(lost)}, which the schema does not read as it is stored. ` +
-          "Nothing tells which object it belongs to. Spread the one that was read. Within a class, change it in place " +
+          "Nothing tells which object it belongs to, so spread the one that was read. Within a class, change it in place " +
           `with Object.assign, since a constructor copies it; ${dropping}`
       )
     }

@@ -175,14 +175,15 @@ it("the result of a transaction has no marks, and an update loses no field of JS
   assert.include(message, 'it would lose the stored field "text.floor"')
 })
 
-// fails-with: copies-are-not-paired
-it("the objects within a class keep their unknown fields if they are changed in place, or if others are removed", async () => {
+it("the objects within a class keep their unknown fields if they are changed in place", async () => {
   const Tag = Schema.Struct({ name: Schema.String })
   class Post extends Schema.Class<Post>("Post")({ tags: Schema.Array(Tag) }) {}
   const change = Effect.gen(function*() {
     const [kv, posts] = [yield* Core, yield* Collection.make("posts/", Post)]
     yield* kv.set("posts/a", JSON.stringify({ tags: [..."abc"].map((name, rank) => ({ name, rank })) }))
-    yield* posts.update("a", ({ tags }) => new Post({ tags: tags.slice(1) }))
+    const { message } = yield* Effect.flip(posts.update("a", ({ tags }) => new Post({ tags: tags.slice(1) })))
+    assert.include(message, "change it in place with Object.assign")
+    yield* posts.update("a", (post) => Object.assign(post, { tags: post.tags.slice(1) }))
     yield* posts.update("a", (post) => {
       Object.assign(post.tags[0]!, { name: "B" })
       return post

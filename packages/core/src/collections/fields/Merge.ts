@@ -113,8 +113,6 @@ export class Merge {
   private mergeElements(at: Place | undefined, written: ReadonlyArray<unknown>, path: Path): ReadonlyArray<unknown> {
     const parts = Array.isArray(at?.known) ? at.known.map((_, index) => descend(at, index)) : []
     const hasOnlyGrown = parts.every(({ known }, index) => isSameJson(known, written[index]))
-    const copied = hasOnlyGrown ? null : this.pairCopies(parts, written)
-    if (copied !== null) return written.map((part, index) => this.merge(copied[index], part, [...path, index]))
     const values = hasOnlyGrown ? [] : parts.filter((part) => !isObjectPlace(part)).reverse()
     const unused = Map.groupBy(values, ({ known }) => toCanonical(known))
     const mixed = [...unused.values()].filter((alike) => new Set(alike.map(({ stored }) => toGist(stored))).size > 1)
@@ -126,17 +124,6 @@ export class Merge {
     // Of elements that read alike, nothing tells which one the function has removed.
     this.lost ??= mixed.find(({ length }, i) => length > 0 && length < sizes[i]!)?.[0]?.path
     return merged
-  }
-
-  /**
-   * A constructor copies objects without their marks. If each equals another one of the stored elements, and only that,
-   * the function has just removed or moved some. Otherwise null.
-   */
-  private pairCopies(parts: ReadonlyArray<Place>, written: ReadonlyArray<unknown>): ReadonlyArray<Place> | null {
-    if (!written.every((part) => isPlainObject(part) && !this.options.origins.has(part))) return null
-    const alike = Map.groupBy(parts, ({ known }) => toCanonical(known))
-    const found = written.map((part) => alike.get(toCanonical(part)) ?? [])
-    return found.every(({ length }) => length === 1) && new Set(found).size === found.length ? found.flat() : null
   }
 
   /** An array that the schema sorts or filters is replaced as a whole. */

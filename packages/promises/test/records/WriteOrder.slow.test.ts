@@ -2,9 +2,9 @@
 import { makePrng } from "@distkv/simulator"
 import { assert, it } from "vitest"
 import { z } from "zod"
-import { type DistKv, Guard, Op } from "../../src/index.ts"
+import { connect, type DistKv, Guard, Op } from "../../src/index.ts"
 import { forEachKind } from "../Kinds.ts"
-import { makeDirectory, openForTest, quick, rejection } from "../Stores.ts"
+import { closeAtEnd, makeDirectory, openForTest, quick, rejection } from "../Stores.ts"
 
 const Log = z.object({ id: z.string(), log: z.string() })
 const timeout = "1m"
@@ -109,3 +109,21 @@ it("a write that has waited in one handle of a directory stays behind one that w
   await Promise.all(writes)
   assert.strictEqual(await late.get("a"), 2)
 }, 120_000)
+
+// fails-with: server-joins-the-order-of-its-process
+it.each([true, false])(
+  "a client's writes do not wait for an update in its node's process (frames: %s)",
+  async (webSocket) => {
+    const node = await openForTest({ ...quick, dataDir: makeDirectory(), http: { port: 0 } })
+    const client = closeAtEnd(await connect({ endpoints: [node.url!], webSocket, logLevel: "none" }))
+    const gate = Promise.withResolvers<boolean>()
+    await node.set("n/a", "1", { timeout })
+    const update = node.collection("n/", z.int().refine(() => gate.promise)).update("a", (n) => n * 2, { timeout })
+    await client.collection("n/", z.int()).update("a", (n) => n + 1, { timeout: "20s" })
+    await client.deleteRange({ prefix: "n/", timeout: "20s" })
+    await client.setMany([["n/a", "5"]], { timeout: "20s" })
+    gate.resolve(true)
+    assert.strictEqual((await update).value, 10)
+  },
+  120_000
+)

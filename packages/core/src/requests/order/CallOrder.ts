@@ -22,12 +22,17 @@ const PassedOrder: Context.Reference<CallOrder | "all" | null> = Context.Referen
   defaultValue: (): CallOrder | "all" | null => null
 })
 
-/** For a write that must not wait for a `modify`, because that may wait for it. */
+/**
+ * For writes that have no place in the order: the commit of a transaction, and those that a server makes for other
+ * processes. They must not wait for a `modify`, because that may be waiting for their ticket.
+ */
 export const passingOrder = <A, E, R>(write: Effect.Effect<A, E, R>): Effect.Effect<A, E, R> =>
   Effect.provideService(write, PassedOrder, "all")
 
 export interface OrderedWrite<Options, A, E> {
   readonly isModify?: boolean
+  /** Notes the call as running on this key. */
+  readonly key?: string
   /** Undefined for a call that changes no key, or that the store will refuse. */
   readonly findKeys: () => Footprint | undefined
   readonly options: Options
@@ -74,11 +79,13 @@ export class CallOrder {
     write: OrderedWrite<Options, A, E>
   ): Effect.Effect<A, E | Refusal> {
     return Effect.withFiber((fiber): Effect.Effect<A, E | Refusal> => {
-      const { begin, isModify = false, options, prepare } = write
+      const { isModify = false, options, prepare } = write
+      const passed = fiber.getRef(PassedOrder)
+      if (passed === "all" && prepare === undefined) return write.begin(options)
       const rivals = isModify ? this.writing : this.modifying
-      const isFree = (this.#waiting.isEmpty && rivals.isEmpty) || this.#isPassed(fiber.getRef(PassedOrder))
+      const isFree = (this.#waiting.isEmpty && rivals.isEmpty) || passed === this
       const keys = isFree && prepare === undefined ? undefined : write.findKeys()
-      if (keys === undefined) return begin(options)
+      if (keys === undefined) return this.#begin(write, options)
       return Effect.uninterruptibleMask((restore): Effect.Effect<A, E | Refusal> => {
         const turn = this.#waiting.enter(Deferred.makeUnsafe(), keys)
         const leave = (): void => this.#waiting.leave(turn)
@@ -86,23 +93,24 @@ export class CallOrder {
           turn.before === null ? findRival(rivals, keys) : Deferred.await(turn.write)
         if (prepare === undefined && findEarlier() === undefined) {
           leave()
-          return restore(begin(options))
+          return restore(this.#begin(write, options))
         }
         return Effect.ensuring(restore(this.#waitAndBegin(write, findEarlier, leave)), Effect.sync(leave))
       })
     })
   }
 
-  #isPassed(passed: CallOrder | "all" | null): boolean {
-    return passed === this || passed === "all"
+  #begin<Options, A, E>({ begin, isModify, key }: OrderedWrite<Options, A, E>, options: Options): Effect.Effect<A, E> {
+    return key === undefined ? begin(options) : (isModify ? this.modifying : this.writing).note(key, begin(options))
   }
 
   #waitAndBegin<Options extends CallOptions | undefined, A, E>(
-    { begin, options, prepare }: OrderedWrite<Options, A, E>,
+    write: OrderedWrite<Options, A, E>,
     findEarlier: () => Effect.Effect<void> | undefined,
     leave: () => void
   ): Effect.Effect<A, E | Refusal> {
     return Effect.gen({ self: this }, function*() {
+      const { options, prepare } = write
       const total = checkTimeout(writeOptions.call, { timeout: options?.timeout })
       if (total instanceof InvalidRequest) return yield* total
       const deadline = (yield* now) + total
@@ -112,7 +120,11 @@ export class CallOrder {
         yield* Effect.timeoutOrElse(earlier, { duration: yield* left, orElse: late })
       }
       const timeout = yield* left
-      const begun = Effect.provideService(Effect.suspend(() => begin({ ...options, timeout })), PassedOrder, this)
+      const begun = Effect.provideService(
+        Effect.suspend(() => this.#begin(write, { ...options, timeout })),
+        PassedOrder,
+        this
+      )
       // The fiber has handed the write to the store by the time that it first waits.
       const fiber = yield* Effect.forkChild(begun, { startImmediately: true })
       leave()

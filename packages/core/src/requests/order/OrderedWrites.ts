@@ -36,7 +36,8 @@ export const orderWrites = (kv: OrderedWrites, order: CallOrder): OrderedWrites 
     order.run({
       findKeys: () => toFootprint([key]),
       options,
-      begin: (rest) => order.writing.note(key, kv.set(key, value, rest))
+      begin: (rest) => kv.set(key, value, rest),
+      key
     }),
   setMany: (entries, options) =>
     order.run({
@@ -48,7 +49,8 @@ export const orderWrites = (kv: OrderedWrites, order: CallOrder): OrderedWrites 
     order.run({
       findKeys: () => toFootprint([key]),
       options,
-      begin: (rest) => order.writing.note(key, kv.delete(key, rest))
+      begin: (rest) => kv.delete(key, rest),
+      key
     }),
   deleteRange: (options) =>
     order.run({
@@ -62,6 +64,7 @@ export const orderWrites = (kv: OrderedWrites, order: CallOrder): OrderedWrites 
       isModify: true,
       findKeys: () => toFootprint([key]),
       options,
-      begin: (rest) => order.modifying.note(key, kv.modify(key, f, rest))
+      begin: (rest) => kv.modify(key, f, rest),
+      key
     })
 })

@@ -8,6 +8,7 @@ import { leaseOver } from "../../../src/recipes/leases/HeldLease.ts"
 import { KeepAliveBatch, unanswered } from "../../../src/recipes/leases/KeepAliveBatch.ts"
 import { modifyOver } from "../../../src/recipes/Modify.ts"
 import { withRecipes } from "../../../src/recipes/Recipes.ts"
+import { passingOrder } from "../../../src/requests/order/CallOrder.ts"
 
 export type Kv = DistKv["Service"]
 
@@ -34,8 +35,9 @@ export const startCluster = (seed: number, nodes: number, apartMs: number) => {
 
 /** A client of this process's node. Like the remote client, it has its own recipes and batches its own keep-alives. */
 export const lateClient = (cluster: SimCluster, { kv, node }: Process, lateMs: number): Process => {
+  // A server keeps its clients' writes out of the order of its own process.
   const late = <Call extends (...args: Array<never>) => Effect.Effect<unknown, unknown>>(call: Call) =>
-    ((...args) => Effect.flatMap(Effect.exit(call(...args)), Effect.delay(lateMs))) as Call
+    ((...args) => Effect.flatMap(Effect.exit(passingOrder(call(...args))), Effect.delay(lateMs))) as Call
   const renew = (id: number): Effect.Effect<number | null, ReadError> =>
     Effect.matchEffect(kv.leases.keepAlive(id), {
       onSuccess: ({ ttl }) => Effect.succeed(ttl),

@@ -88,7 +88,7 @@ const openNode = async (options: Promises.NodeOptions, project: string | undefin
     countVoters: async () => (await kv.status()).members.filter(({ standing }) => standing === "voter").length,
     isOwner: () => kv.status().then(({ nodeId, redis, role }) => role === "leader" && redis?.owner === nodeId),
     increment: (key) => kv.increment(key, { window: windowMs }),
-    cache: keyvStore(kv),
+    cache: keyvStore(kv, { consistency: "stale" }),
     countEntries: async () => {
       await kv.get(name, { timeout })
       return (await kv.status()).commit

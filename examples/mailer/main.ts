@@ -79,7 +79,7 @@ app.use(session({
 const limitLogins = rateLimit({
   limit: 10,
   keyGenerator: ({ body }) => Login.parse(body).user,
-  store: rateLimitStore(kv, { prefix: "limit/logins/", timeout: "5s", whenUnavailable: "refuse" })
+  store: rateLimitStore(kv, { prefix: "limit/logins/" })
 })
 
 app.post("/login", limitLogins, async (request, response) => {
@@ -92,7 +92,13 @@ app.post("/login", limitLogins, async (request, response) => {
 })
 
 app.use(({ session }, response, next) => session.user === undefined ? response.status(401).json("log in") : next())
-app.use(rateLimit({ limit: 600, keyGenerator: ({ session }) => session.user!, store: rateLimitStore(kv) }))
+app.use(
+  rateLimit({
+    limit: 600,
+    keyGenerator: ({ session }) => session.user!,
+    store: rateLimitStore(kv, { whenUnavailable: "count" })
+  })
+)
 
 app.post("/mails", async ({ body, session }, response) => {
   const jobs = Mails.parse(body).map(({ id, mail }) => ({ id: `${session.user}-${id}`, data: mail }))

@@ -14,14 +14,20 @@ export interface Expiring {
   readonly value: unknown
 }
 
+/** The deadline of a value that stays. Readers need one, and no `Date` is later. */
+const never = 8.64e15
+
+const findEnd = (lifeMs: number, now: number): { readonly deadline: number; readonly ttl: number | undefined } =>
+  lifeMs === Infinity ? { deadline: never, ttl: undefined } : { deadline: now + toTtl(lifeMs), ttl: toTtl(lifeMs) }
+
 export const encodeExpiring = (
   key: string,
   value: unknown,
   lifeMs: number,
   now: number
-): { readonly value: string; readonly ttl: number } => {
-  const ttl = toTtl(lifeMs)
-  return { value: JSON.stringify({ key, deadline: now + ttl, value } satisfies Expiring), ttl }
+): { readonly value: string; readonly ttl: number | undefined } => {
+  const { deadline, ttl } = findEnd(lifeMs, now)
+  return { value: JSON.stringify({ key, deadline, value } satisfies Expiring), ttl }
 }
 
 const maxValueBytes = 1024 * 1024
@@ -50,7 +56,7 @@ export const encodeCached = (
   const { ttl, value } = encodeExpiring(key, text, lifeMs, now)
   const marked = withCacheMark(value)
   if (Buffer.byteLength(marked) <= maxValueBytes || !isJson(text)) return { value: marked, ttl }
-  const head = JSON.stringify({ key, deadline: 0, until: now + ttl }).slice(0, -1)
+  const head = JSON.stringify({ key, deadline: 0, until: findEnd(lifeMs, now).deadline }).slice(0, -1)
   return { value: withCacheMark(`${head}${jsonField}${text}}`), ttl }
 }
 

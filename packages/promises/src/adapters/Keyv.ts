@@ -13,9 +13,9 @@ import { findSurroundings } from "./Surroundings.ts"
 export interface KeyvStoreOptions {
   /** Each namespace is a folder below it. Default: `cache/`. */
   readonly prefix?: string | undefined
-  /** The life of entries that are set without one, since nothing is evicted. Default: 1 day. */
+  /** The life of entries that are set without one, since nothing is evicted. Default: they stay. */
   readonly ttl?: Duration | undefined
-  /** Default: `stale`, which reads the local copy, but none older than this store's last write. */
+  /** Default: `linearizable`. With `stale`, it reads the local copy, but none older than this store's last write. */
   readonly consistency?: Consistency | undefined
 }
 
@@ -65,11 +65,11 @@ class DistKvCache implements KeyvStore {
   #freshness: ReadOptions
   #isVersion6 = false
 
-  constructor(kv: AdapterStore, { consistency = "stale", prefix = "cache/", ttl = "1d" }: KeyvStoreOptions) {
+  constructor(kv: AdapterStore, { consistency = "linearizable", prefix = "cache/", ttl }: KeyvStoreOptions) {
     this.#kv = kv
     this.#now = findSurroundings(kv).now
     this.#prefix = prefix
-    this.#ttlMs = readDuration("ttl", ttl)
+    this.#ttlMs = ttl === undefined ? Infinity : readDuration("ttl", ttl)
     checkChoice("consistency", consistency, ["stale", "lease", "linearizable"])
     this.#freshness = { consistency }
     this.#warn = makeWarn(kv, prefix)

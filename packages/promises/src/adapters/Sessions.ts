@@ -1,6 +1,6 @@
 /**
  * A store for express-session and `@fastify/session`. The former touches a session at every request, and each write
- * stays in the history. So a write adds a tenth to the session's life, and touches write nothing until that is used up.
+ * stays in the history. So touches write nothing while a session would end only a little early.
  */
 import type { DistKv } from "../api/DistKv.ts"
 import type { Duration, Entry } from "../api/Keys.ts"
@@ -14,8 +14,8 @@ import { findSurroundings } from "./Surroundings.ts"
 export interface SessionStoreOptions {
   /** Default: `session/`. */
   readonly prefix?: string | undefined
-  /** How long an unused session lives if its cookie has no `maxAge`. A number means milliseconds. Default: 1 day. */
-  readonly ttl?: Duration | undefined
+  /** How long an unused session lives if its cookie has no `maxAge`. Default: 1 day. */
+  readonly ttl?: Exclude<Duration, number> | undefined
 }
 
 interface Session {
@@ -27,22 +27,20 @@ type Change = ReturnType<typeof encodeExpiring> | null
 
 type Callback<A> = (error: Error | null, result?: A) => void
 
-const spare = 0.1
+/** A session ends early by at most this share of its life, and this time. */
+const slack = { share: 0.01, ms: 60_000 }
 
 /** `expires` is that of the last save, and may have passed although the session was used since. */
 const readLife = ({ cookie }: Session): number | undefined => {
-  if (typeof cookie?.originalMaxAge === "number") return cookie.originalMaxAge
+  if (typeof cookie?.originalMaxAge === "number") return Math.min(cookie.originalMaxAge, Number.MAX_VALUE)
   return cookie?.expires ? new Date(cookie.expires).getTime() - Date.now() : undefined
 }
 
-/** A life that has become shorter is written too. The second tenth allows for clocks that differ. */
+/** A life that has become shorter is written too. */
 const needsWrite = ({ deadline }: Expiring, lifeMs: number, now: number): boolean => {
-  const usedMs = toTtl(lifeMs * (1 + spare)) - (deadline - now)
-  return Math.abs(usedMs) > lifeMs * spare
+  const usedMs = toTtl(lifeMs) - (deadline - now)
+  return usedMs < 0 || usedMs > Math.min(lifeMs * slack.share, slack.ms)
 }
-
-/** connect-redis counts `ttl` in seconds. As milliseconds, its usual values are very short, or no whole minutes. */
-const looksLikeSeconds = (ttl: number): boolean => ttl < 300_000 || ttl % 60_000 !== 0
 
 /** Returns the change that replaces a session of this generation. Its result is false if there is no such session. */
 const replaceGeneration =
@@ -61,7 +59,7 @@ const makeCalls = (kv: AdapterStore, prefix: string, ttlMs: number): object => {
   const set = async (id: string, session: Session): Promise<void> => {
     const lifeMs = readLife(session) ?? ttlMs
     if (lifeMs <= 0) return await destroy(id)
-    const { ttl, value } = encodeExpiring(id, session, lifeMs * (1 + spare), now())
+    const { ttl, value } = encodeExpiring(id, session, lifeMs, now())
     await kv.set(locate(id), value, { ttl })
   }
 
@@ -74,12 +72,12 @@ const makeCalls = (kv: AdapterStore, prefix: string, ttlMs: number): object => {
     await kv.modify(locate(id), (entry) => {
       const stored = decodeExpiring(entry, now())
       if (stored === null || !needsWrite(stored, lifeMs, now())) return [null, null]
-      return [null, encodeExpiring(id, stored.value, lifeMs * (1 + spare), now())]
+      return [null, encodeExpiring(id, stored.value, lifeMs, now())]
     })
   }
 
   const compareAndSet = async (id: string, generation: string, session: Session): Promise<void> => {
-    const next = encodeExpiring(id, session, (readLife(session) ?? ttlMs) * (1 + spare), now())
+    const next = encodeExpiring(id, session, readLife(session) ?? ttlMs, now())
     const { result: isSaved } = await kv.modify(locate(id), replaceGeneration(id, generation, next, now))
     if (isSaved) return
     throw Object.assign(new Error("the session has ended, or another request has regenerated it"), { code: "ENOENT" })
@@ -135,12 +133,12 @@ export function sessionStore(
     throw invalid("sessionStore needs the module express-session or @fastify/session as its second argument")
   }
   const { prefix = "session/", ttl = "1d" } = options
-  const calls = makeCalls(kv, prefix, readDuration("ttl", ttl))
-  if (typeof ttl === "number" && looksLikeSeconds(ttl)) {
-    findSurroundings(kv).warn(
-      `sessionStore reads ttl: ${ttl} as milliseconds, so sessions end after ${ttl / 1000} s. ` +
-        `Write "${ttl}s" for seconds, as in connect-redis, or "${ttl}ms" to end this warning`
+  if (typeof ttl === "number") {
+    const unit = `${Number(ttl)}s`
+    throw invalid(
+      `the ttl of sessionStore needs a unit. connect-redis counts seconds, so for its value write "${unit}"`
     )
   }
+  const calls = makeCalls(kv, prefix, readDuration("ttl", ttl))
   return Object.assign(Reflect.construct(Base, []), calls)
 }

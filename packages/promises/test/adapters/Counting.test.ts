@@ -12,6 +12,8 @@ const makeLimiter = (kv: DistKv, limit: number, options: LimiterOptions = patien
   return { ...store, hit: async (): Promise<number> => (await store.increment("a")).totalHits }
 }
 
+const counting = { ...patient, whenUnavailable: "count" } as const
+
 const noLeader = new DistKvError("no leader", { code: "NoLeader", applied: "no" })
 
 /** A store whose increments the test answers, under fake timers. */
@@ -71,7 +73,7 @@ it("gives no credit for refunds that race", async () => {
 it("counts on locally after 250 ms, lets no other request wait, and returns to the store", async () => {
   const warnings: Array<string> = []
   const { answer, calls, kv } = await makeSilent(warnings)
-  const { hit } = makeLimiter(kv, 100, {})
+  const { hit } = makeLimiter(kv, 100, { whenUnavailable: "count" })
   const counts: Array<number> = []
   const send = async (waitMs = 0): Promise<void> => {
     void hit().then((count) => counts.push(count))
@@ -95,11 +97,12 @@ it("counts on locally after 250 ms, lets no other request wait, and returns to t
   expect(warnings.filter((line) => line.includes("this process alone"))).toHaveLength(1)
 })
 
+// fails-with: limiter-counts-alone
 it.each([[undefined, 5000], [250, 250]])(
-  "fails instead if it must refuse: timeout %s waits %d ms",
+  "fails by default: timeout %s waits %d ms",
   async (timeout, ms) => {
     const { answer, kv } = await makeSilent()
-    const { hit } = makeLimiter(kv, 100, { whenUnavailable: "refuse", timeout })
+    const { hit } = makeLimiter(kv, 100, { timeout })
     const [hits] = await Promise.all([hit(), vi.advanceTimersByTimeAsync(ms - 1).then(() => answer(1))])
     expect(hits).toBe(1)
     const [error] = await Promise.all([rejection("DeadlineExceeded", hit()), vi.advanceTimersByTimeAsync(ms)])
@@ -110,7 +113,7 @@ it.each([[undefined, 5000], [250, 250]])(
 it("ends a window during an outage too", async () => {
   const kv = await openMemory()
   const fail = () => Promise.reject(noLeader)
-  const { hit } = makeLimiter(replaceCalls(kv, { increment: fail, get: fail }), 1)
+  const { hit } = makeLimiter(replaceCalls(kv, { increment: fail, get: fail }), 1, counting)
   expect([await hit(), await hit(), await hit()]).toEqual([1, 2, 3])
   await kv.advanceTime("1h")
   expect(await hit()).toBe(1)
@@ -119,8 +122,8 @@ it("ends a window during an outage too", async () => {
 it("does not hide a mistake by counting locally", async () => {
   const kv = await openMemory()
   await kv.set("limit/a", "text")
-  await rejection("InvalidRequest", makeLimiter(kv, 1).hit())
-  expect((await rejection("InvalidRequest", makeLimiter(kv, 1).get("a"))).message).toContain("limit/a")
+  await rejection("InvalidRequest", makeLimiter(kv, 1, counting).hit())
+  expect((await rejection("InvalidRequest", makeLimiter(kv, 1, counting).get("a"))).message).toContain("limit/a")
 })
 
 it("remembers a bounded number of keys, and keeps those in use", () => {

@@ -35,12 +35,15 @@ describe.each([5, 6])("Keyv %d", (version) => {
     expect(await cache.get("a")).toBe(4)
   })
 
-  it("gives every entry a ttl", async () => {
+  it("keeps an entry without a ttl, unless the store has one", async () => {
     const kv = await openMemory()
     await make(keyvStore(kv)).set("a", 1)
     await make(keyvStore(kv, { ttl: "1.5h" })).set("b", 1)
     await make(keyvStore(kv)).set("c", 1, 1e14)
-    expect((await kv.list()).entries.map(({ ttl }) => ttl! / hour)).toEqual([24, 1.5, 3650 * 24])
+    expect((await kv.list()).entries.map(({ ttl }) => ttl && ttl / hour)).toEqual([undefined, 1.5, 3650 * 24])
+    await kv.advanceTime("3000d")
+    await kv.advanceTime("3000d")
+    expect(await make(keyvStore(kv)).getMany(["a", "b", "c"])).toEqual([1, undefined, undefined])
   })
 
   it("keeps long and odd keys apart, and lists them as they were given", async () => {
@@ -62,10 +65,13 @@ describe.each([5, 6])("Keyv %d", (version) => {
   })
 })
 
-it("reads the local copy, no older than its own last write", async () => {
+// fails-with: cache-reads-stale
+it("reads the latest value, or if it is told to the local copy, no older than its own last write", async () => {
   const kv = await openMemory()
   const get = vi.fn<typeof kv.get>(kv.get)
-  const store = keyvStore(replaceCalls(kv, { get }))
+  await keyvStore(replaceCalls(kv, { get })).get("a")
+  expect(get).toHaveBeenLastCalledWith("cache//a", { consistency: "linearizable" })
+  const store = keyvStore(replaceCalls(kv, { get }), { consistency: "stale" })
   const set = () => store.set("a", "1")
   for (const write of [set, () => store.delete("a"), set, () => store.clear()]) {
     await write()

@@ -16,7 +16,7 @@ it("refuses a wrong argument when the adapter is made, and names the remedy", as
     ["keyvStore", [kv, { consistency: "strong" }], "one of: stale"],
     ["sessionStore", [kv], "express-session"],
     ["sessionStore", [kv, session, { prefix: "" }], 'ends with "/"'],
-    ["sessionStore", [kv, session, { ttl: 0 }], "above 0"],
+    ["sessionStore", [kv, session, { ttl: "0s" }], "above 0"],
     ["rateLimitStore", [kv, { prefix: "a/".repeat(101) }], "at most 200 bytes"],
     ["rateLimitStore", [kv, { timeout: "2m" }], 'up to "60s"'],
     ["fastifyRateLimitStore", [kv, { whenUnavailable: "pass" }], "count, refuse"],

@@ -61,18 +61,25 @@ it("answers as the library's memory store does", async () => {
   for (const path of paths.split(" ")) expect([path, await ours(path)]).toEqual([path, await theirs(path)])
 })
 
-it("touches only after a tenth of the life, and never ends a session early", async () => {
-  const kv = await openMemory()
-  const visit = await browse(() => sessionStore(kv, session))
-  await visit("in/ann")
-  const first = await readRevision(kv)
-  for (const [minutes, writes] of [[50, 0], [20, 1], [50, 1], [599, 2]] as const) {
-    await kv.advanceTime(`${minutes}m`)
-    expect([await visit("me"), await readRevision(kv) - first]).toEqual(["ann", writes])
+// fails-with: session-outlives-its-age
+it.each([[10 * hour, 60_000], [600_000, 6000]])(
+  "a session of %d ms ends up to %d ms early, and never late",
+  async (life, slack) => {
+    const kv = await openMemory()
+    const [{ get, set, touch }, data] = [makeCalls(kv), makeData("ann", life)]
+    await set("a", data)
+    const first = await readRevision(kv)
+    for (
+      const [ms, writes] of [[slack * 0.8, 0], [slack * 0.4, 1], [slack * 0.8, 1], [life - slack * 1.2, 2]] as const
+    ) {
+      await kv.advanceTime(ms)
+      await touch("a", data)
+      expect([await get("a"), await readRevision(kv) - first]).toEqual([data, writes])
+    }
+    await kv.advanceTime(life)
+    expect(await get("a")).toBeNull()
   }
-  await kv.advanceTime("661m")
-  expect([await visit("me"), await listKeys(kv)]).toEqual(["nobody", []])
-})
+)
 
 it("ends a session at its deadline, although its key is still there", async () => {
   const kv = await openMemory()
@@ -80,7 +87,7 @@ it("ends a session at its deadline, although its key is still there", async () =
   const long = "b".repeat(2000)
   await set("a", makeData("ann"))
   await set(long, makeData("bob", null))
-  await kv.advanceTime("67m")
+  await kv.advanceTime("60m")
   await touch("a", makeData("ann"))
   expect([await get("a"), await all()]).toEqual([null, [{ ...makeData("bob", null), id: long }]])
   await kv.advanceTime("26h")
@@ -92,7 +99,7 @@ it("follows a cookie whose life is shortened or over", async () => {
   const { set, touch } = makeCalls(kv)
   await set("a", makeData("ann", 100 * hour))
   await touch("a", makeData("ann"))
-  expect((await kv.get("session/a"))!.ttl! / hour).toBeCloseTo(1.1)
+  expect((await kv.get("session/a"))!.ttl! / hour).toBeCloseTo(1)
   await set("a", { user: "ann", cookie: { originalMaxAge: null, expires: new Date(1) } })
   expect(await listKeys(kv)).toEqual([])
 })
@@ -121,13 +128,10 @@ it("passes a failure to the callback, or else to the store's log", async () => {
   await waitFor(() => expect(warnings.join()).toContain("no leader"))
 })
 
-it("warns of a ttl that looks like the seconds of connect-redis", async () => {
-  const warnings: Array<string> = []
-  const kv = await openMemory(warnings)
-  for (const ttl of [3600, 86_400, 2_592_000, 900_000, 24 * hour, "86400ms"] as const) {
-    sessionStore(kv, session, { ttl })
-  }
-  expect(warnings.join().match(/"\d+s"/g)).toEqual(['"3600s"', '"86400s"', '"2592000s"'])
+it("refuses a ttl without a unit, since connect-redis means seconds", async () => {
+  const kv = await openMemory()
+  // @ts-expect-error A number has no unit.
+  expect(() => sessionStore(kv, session, { ttl: 86_400 })).toThrow('write "86400s"')
 })
 
 it("takes the Promise of a store, keeps the order of early calls, and then follows the store's clock", async () => {

@@ -7,7 +7,7 @@ import { type DistKv, type MemoryDistKv, open } from "../../src/index.ts"
 
 export const hour = 3_600_000
 
-/** On a busy machine, limiters must not begin to count locally. */
+/** On a busy machine, limiters must not give up. */
 export const patient = { timeout: "60s" } as const
 
 export const openMemory = async (warnings: Array<string> = []): Promise<MemoryDistKv> => {

@@ -9,8 +9,8 @@ export interface LimiterOptions {
    * Each process may then allow a tenth of the limit too much in a window. Default: `true`.
    */
   readonly exact?: boolean | undefined
-  /** How long a request waits for the store. Default: 250 ms, or 5 s with `whenUnavailable: "refuse"`. */
+  /** How long a request waits for the store. Default: 5 s, or 250 ms with `whenUnavailable: "count"`. */
   readonly timeout?: Duration | undefined
-  /** Without an answer, `count` (the default) counts in this process alone, and `refuse` gives an error. */
+  /** Without an answer, `refuse` (the default) gives an error, and `count` counts in this process alone. */
   readonly whenUnavailable?: "count" | "refuse" | undefined
 }

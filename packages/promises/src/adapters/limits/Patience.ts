@@ -16,7 +16,7 @@ export class Patience {
   #unanswered = 0
   #warnedAt = -Infinity
 
-  constructor({ timeout, whenUnavailable = "count" }: LimiterOptions, warn: (message: string) => void) {
+  constructor({ timeout, whenUnavailable = "refuse" }: LimiterOptions, warn: (message: string) => void) {
     this.#refuses = checkChoice("whenUnavailable", whenUnavailable, ["count", "refuse"]) === "refuse"
     // A refusal fails the request, so that mode waits out a pause of the process or an election.
     this.#timeoutMs = readDuration("timeout", timeout ?? (this.#refuses ? 5000 : 250), "60s")

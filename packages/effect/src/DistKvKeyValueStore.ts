@@ -44,7 +44,7 @@ const makeStore = (kv: DistKv["Service"], prefix: string): KeyValueStore.KeyValu
       kv.modify<A | undefined>(prefix + key, (entry) => {
         if (entry === null) return [undefined, null]
         const next = f(decode(entry.value))
-        return [next, { value: encode(next) }]
+        return [next, { value: encode(next), keepLease: true }]
       }).pipe(Effect.map(({ result }) => result), failsAs(method, key))
   const firstKey = { prefix, keysOnly: true, limit: 1 }
   return KeyValueStore.make({

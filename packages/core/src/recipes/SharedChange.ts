@@ -134,7 +134,7 @@ const decide = <Call extends { readonly f: Modifier }>(
     if (!Array.isArray(returned) || returned.length !== 2) {
       return isDeferred(returned) ? refuseAsyncChange("modify") : invalid("f must return [result, change]")
     }
-    const change = checkChange(returned[1], valueBytes)
+    const change = checkChange(returned[1], entry, valueBytes)
     return change instanceof InvalidRequest ? change : { result: returned[0] as unknown, change }
   })
   if (Result.isFailure(decided)) return { call, change: null, exit: Exit.die(decided.failure) }
@@ -146,7 +146,7 @@ const decide = <Call extends { readonly f: Modifier }>(
 
 const changeNames: ReadonlySet<string> = new Set(["value", ...attachNames])
 
-const checkChange = (change: unknown, valueBytes: number): Checked<Change> => {
+const checkChange = (change: unknown, entry: Entry | null, valueBytes: number): Checked<Change> => {
   if (change === null || change === "delete") return change
   if (!isObject(change) || !("value" in change)) return invalid('a change must be { value }, "delete" or null')
   for (const name in change) {
@@ -155,6 +155,13 @@ const checkChange = (change: unknown, valueBytes: number): Checked<Change> => {
   const { value: given, ...attached } = change as { readonly value: Uint8Array | string } & NewValue["attached"]
   const value = checkValue(given, valueBytes)
   if (value instanceof InvalidRequest) return value
+  const isTimed = entry !== null && (entry.leaseId !== null || entry.ttl !== undefined)
+  if (isTimed && (attached.keepLease ?? attached.ttl ?? attached.lease) === undefined) {
+    return invalid(
+      `the key has ${entry.leaseId === null ? "a ttl" : "a lease"}, and the change does not say what becomes of it. ` +
+        "Return { value, keepLease: true } to keep it, or keepLease: false to make the key permanent"
+    )
+  }
   const checked = checkAttachment(attached)
   // The caller may write to its array later. The `slice` of a Buffer would not copy it.
   return checked instanceof InvalidRequest ? checked : { value: new Uint8Array(value), attached }

@@ -17,7 +17,10 @@ export interface ExpiringCodec<A> {
   readonly encode: (
     expiring: Expiring<A>,
     now: number
-  ) => Result.Result<{ readonly value: string; readonly ttl: number | undefined }, Schema.SchemaError>
+  ) => Result.Result<
+    { readonly value: string; readonly ttl: number | undefined; readonly keepLease: false },
+    Schema.SchemaError
+  >
 }
 
 /** The entry stays this much longer than its value, for processes whose clocks are behind. */
@@ -39,7 +42,7 @@ export const expiringCodec = <A>(schema: Schema.Codec<A>): ExpiringCodec<A> => {
       const ttl = Math.max(0, expires - now) + graceMs
       return Result.map(
         encode([expires === Infinity ? null : expires, value]),
-        (value) => ({ value, ttl: ttl <= maxTtlMs ? ttl : undefined })
+        (value) => ({ value, ttl: ttl <= maxTtlMs ? ttl : undefined, keepLease: false })
       )
     }
   }

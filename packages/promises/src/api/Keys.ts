@@ -161,7 +161,10 @@ export interface DeleteResult {
   readonly previous?: Entry | null | undefined
 }
 
-/** The change that `modify` makes: it sets the value, deletes the key, or with null leaves it as it is. */
+/**
+ * The change that `modify` makes: it sets the value, deletes the key, or with null leaves it as it is. A new value for
+ * a key with a lease or a time to live needs `keepLease`, `ttl` or `lease`.
+ */
 export type EntryChange = { readonly value: Value } & AttachOptions | "delete" | null
 
 /** The result of `modify`. */

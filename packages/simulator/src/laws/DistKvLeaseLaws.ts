@@ -97,6 +97,15 @@ const leaseLaws: ReadonlyArray<DistKvLaw> = [
       yield* kv.set("moved", "", { lease: other.id, keepValue: true })
       yield* kv.set("modified", "1", { lease: id })
       yield* kv.modify("modified", () => [null, { value: "2", keepLease: true }])
+      yield* kv.set("timed", "1", { ttl: hour })
+      const undecided = ["modified", "timed"].map((key) => tagOf(kv.modify(key, () => [null, { value: "3" }])))
+      yield* expectEqual("a change that is silent on the end", yield* Effect.all(undecided), [
+        "InvalidRequest",
+        "InvalidRequest"
+      ])
+      yield* kv.modify("timed", () => [null, { value: "2", keepLease: false }])
+      yield* expectEqual("a change that removes the ttl", (yield* kv.get("timed")).ttl, undefined)
+      yield* kv.delete("timed")
       const found = yield* kv.getMany(["detached", "kept", "moved", "modified"])
       yield* expectEqual(
         "the entries",

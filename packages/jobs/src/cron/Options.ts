@@ -7,7 +7,7 @@ import { defaultQueuePrefix } from "../Layout.ts"
 import { checkName, checkQueueOptions, checkWorkOptions, type QueueTerms, type WorkTerms } from "../Options.ts"
 import { parseInstants } from "./Instants.ts"
 import type { Declaration } from "./Layout.ts"
-import { expandPattern } from "./Patterns.ts"
+import { expandPattern, findOtherDialect } from "./Patterns.ts"
 
 /** The options of a schedule. */
 export interface CronOptions
@@ -47,6 +47,9 @@ export const checkSchedule = (name: string, pattern: string, options: CronOption
   if (typeof prefix !== "string" || !prefix.isWellFormed() || prefix.length > maxPrefixLength) {
     return invalid(`prefix must be a well-formed string of at most ${maxPrefixLength} characters`)
   }
+  // Only a declaration is refused. A pattern that is stored stays readable.
+  const dialect = typeof pattern === "string" ? findOtherDialect(pattern) : null
+  if (dialect !== null) return invalid(`the cron pattern ${JSON.stringify(pattern)} ${dialect}`)
   const instants = parseInstants(pattern, timeZone)
   if (Result.isFailure(instants)) return instants.failure
   const { attempts = 1, backoff, keepFailed, leaseTtl, maxBackoff, timeout } = options

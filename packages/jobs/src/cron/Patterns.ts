@@ -31,3 +31,16 @@ export const expandPattern = (pattern: string): string => {
   return nicknames.get(pattern.trim().toLowerCase()) ??
     pattern.replaceAll(/\S+/g, (field) => expandSteps(field, lasts.shift()))
 }
+
+/** Why a pattern may mean something else to its author than here; null if it does not. */
+export const findOtherDialect = (pattern: string): string | null => {
+  const fields = pattern.trim().split(/\s+/, 8).reverse()
+  // From the end, the weekday is the first field, and the day of the month the third.
+  if (fields.some((field, place) => field.includes("?") && place !== 0 && place !== 2)) {
+    return "has a ? that is not for a day, as patterns of AWS with a year do. Leave the year out, and write weekdays " +
+      "as names, since 1 is Monday here"
+  }
+  return /(^|,)(0+|sun)-sun/i.test(fields[0]!)
+    ? "has a range from Sunday to Sunday. Write SUN for that day, or * for every day"
+    : null
+}

@@ -69,6 +69,18 @@ describe("the instants of a cron pattern", () => {
     }
   })
 
+  // fails-with: pattern-of-aws-is-taken
+  it("refuses to declare a pattern that another dialect reads otherwise", () => {
+    for (
+      const pattern of ["0 12 * * ? *", "0 18 ? * MON-FRI *", "? 12 * * *", "0 0 * * 0-SUN", "0 0 * * MON,sun-sun"]
+    ) {
+      assert.match(String(checkSchedule("a", pattern)), /as patterns of AWS|from Sunday to Sunday/, pattern)
+    }
+    for (const pattern of ["0 12 * * ?", "0 0 12 ? * MON", "0 0 * * FRI-SUN", "0 0 * * 0-7"]) {
+      assert.nestedPropertyVal(checkSchedule("a", pattern), "declaration.pattern", pattern)
+    }
+  })
+
   it.each([
     ["@reboot", "UTC", /"@reboot" is unknown.*@daily/],
     ["60/5 * * * *", "UTC", /"60\/5 .* is invalid/],

@@ -75,7 +75,9 @@ const Completion = Schema.Struct({
   dueAt: Schema.Int,
   completedAt: Schema.Int,
   element: Schema.optional(Schema.Unknown),
-  result: Schema.optional(Schema.Unknown)
+  result: Schema.optional(Schema.Unknown),
+  /** Why the handler's value is not in `result`. */
+  lostResult: Schema.optional(Schema.String)
 })
 export type Completion = typeof Completion.Type
 

@@ -84,9 +84,10 @@ export const describeKept = ({ key, value }: Payload): StoredJob | null => {
   const kept = Option.getOrNull(decodeCompletion(textOf(value)))
   if (kept === null) return null
   const { addedAt = null, attempts, cause = null, dueAt, host = null, id, pid = null, priority, result } = kept
+  const lost = kept.lostResult === undefined ? {} : { lostResult: kept.lostResult }
   const times = { addedAt, dueAt, startedAt: kept.start ?? null, finishedAt: kept.completedAt }
   return {
-    job: { id, state: "completed", data: kept.element, priority, attempts, cause, result, times, host, pid },
+    job: { id, state: "completed", data: kept.element, priority, attempts, cause, result, ...lost, times, host, pid },
     key,
     damaged: null
   }

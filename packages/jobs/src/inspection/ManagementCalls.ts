@@ -19,6 +19,8 @@ export interface JobDetails {
   readonly cause: string | null
   /** The handler's value. Undefined unless the job has completed with one that could be stored. */
   readonly result: unknown
+  /** Only if the handler's value could not be stored: the reason. */
+  readonly lostResult?: string
   /** Milliseconds since 1970. `startedAt` belongs to the attempt that runs, or that has completed the job. */
   readonly times: {
     readonly addedAt: number | null

@@ -73,8 +73,15 @@ const conclude = (
   job: JobDetails | null,
   wasSeen: boolean
 ): Effect.Effect<unknown, NotFound | JobFailed> => {
-  if (job?.state === "completed") return Effect.succeed(job.result)
   const title = `the job ${JSON.stringify(id)}`
+  if (job?.state === "completed") {
+    return job.lostResult === undefined ? Effect.succeed(job.result) : Effect.fail(
+      new NotFound({
+        message: `${title} has completed, but its handler's value could not be kept: ${job.lostResult}. Return a ` +
+          "small value that JSON can hold"
+      })
+    )
+  }
   if (job !== null) {
     const summary = shorten(job.cause?.split("\n")[0] ?? "its cause was not stored", causeLength.retried)
     return Effect.fail(new JobFailed({ id, reason: job.cause, message: `${title} has failed: ${summary}` }))

@@ -24,10 +24,10 @@ import {
   writeJson
 } from "@distkv/core/internal/jobs"
 import { Cause, Deferred, Effect, Exit, type Fiber, Latch, Predicate, Random, Result } from "effect"
-import { describeCause } from "../Failure.ts"
+import { causeLength, describeCause, shorten } from "../Failure.ts"
 import type { Job } from "../JobQueueCalls.ts"
 import { describeJobSpan, type JobSpan } from "../JobSpans.ts"
-import { defaultQueuePrefix } from "../Layout.ts"
+import { type Completion, defaultQueuePrefix } from "../Layout.ts"
 import { findFailedTtl } from "../Options.ts"
 import { isPermanent } from "../Permanent.ts"
 import type { JobSource } from "../Producer.ts"
@@ -67,6 +67,12 @@ const released: Effect.Effect<Ending> = Effect.succeed({ _tag: "Released" })
 
 /** A commit waits this long for its unique indexes, like a `set` with the longest timeout. */
 const indexWaitMs = 60_000
+
+const describeResult = (value: unknown): Pick<Completion, "result" | "lostResult"> =>
+  value === undefined ? {} : Result.match(writeJson(value), {
+    onSuccess: (json) => ({ result: JSON.parse(json) }),
+    onFailure: (reason) => ({ lostResult: shorten(reason, causeLength.retried) })
+  })
 
 const isShutdown = (error: unknown): boolean =>
   Predicate.isTagged(error, "Shutdown") || (Predicate.hasProperty(error, "code") && error.code === "Shutdown")
@@ -195,8 +201,7 @@ export class Attempt<A, R> implements Stopping {
       return isStopping && holds(isShutdown, error) ? released : this.fail(error, describeCause(exit.cause))
     }
     const onRefusal = (error: Error) => this.fail(error, `the store has refused the job's commit: ${error.message}`)
-    const json = ttl === 0 ? undefined : Result.getOrUndefined(writeJson(exit.value))
-    const keep = ttl === 0 ? undefined : { ttl, element: element.element, result: json && JSON.parse(json) }
+    const keep = ttl === 0 ? undefined : { ttl, element: element.element, ...describeResult(exit.value) }
     const commit = ops.length === 0 ? undefined : { ops, onRefusal }
     const completed = Effect.succeed<Ending>({ _tag: "Completed", element, keep, commit })
     // Within the txn that several jobs share, the wait for an index would hold up all of them.

@@ -14,7 +14,7 @@ interface Completed {
     | { readonly ops: Ops; readonly onRefusal: (error: ServiceError) => Effect.Effect<Ending> }
     | undefined
   /** For `keepCompleted`: its milliseconds, and the values to keep. */
-  readonly keep?: { readonly ttl: number } & Pick<Completion, "element" | "result"> | undefined
+  readonly keep?: { readonly ttl: number } & Pick<Completion, "element" | "result" | "lostResult"> | undefined
 }
 
 interface Unsuccessful {
@@ -91,8 +91,9 @@ export const reduceEnding = (ending: Ending, error: ServiceError): Ending | null
   if (ending._tag === "Completed") {
     const { keep } = ending
     if (keep === undefined || !(isTooLarge || error._tag === "StorageFull")) return null
-    const { element, result, ttl } = keep
-    return { ...ending, keep: result !== undefined ? { ttl, element } : element !== undefined ? { ttl } : undefined }
+    const { element, lostResult, result, ttl } = keep
+    if (result === undefined) return { ...ending, keep: element === undefined ? undefined : { ttl, lostResult } }
+    return { ...ending, keep: { ttl, element, lostResult: isTooLarge ? "it is too large" : "the store was full" } }
   }
   if (ending.isHung === true && error._tag === "LeaseNotFound") return { ...ending, isHung: false }
   const { room = causeLength.failed } = ending

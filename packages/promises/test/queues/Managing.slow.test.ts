@@ -92,10 +92,24 @@ describe("result", { timeout: 120_000 }, () => {
     assert.strictEqual(await queue.result("job/7"), "job/7")
   })
 
+  // fails-with: lost-result-is-undefined
+  it("fails for a value that could not be kept, although the job has completed", async () => {
+    const { queue } = await setUp()
+    queue.work(({ data }) => data === "large" ? "x".repeat(2 ** 21) : { rows: 12n })
+    for (const [id, reason] of [["large", "it is too large"], ["other", "rows"]] as const) {
+      await queue.add(id, { id })
+      assert.match(
+        (await rejection("NotFound", queue.result(id))).message,
+        new RegExp(`could not be kept: .*${reason}`)
+      )
+      assert.include(await queue.get(id), { state: "completed", result: undefined })
+    }
+  })
+
   // fails-with: result-of-an-earlier-job
   it("fails for a job that fails or is cancelled, although its id has completed before", async () => {
     const { producer, queue, settle } = await setUp()
-    queue.work(({ data }) => data === "good" ? 1n : Promise.reject(new Permanent("never")))
+    queue.work(({ data }) => data === "good" ? undefined : Promise.reject(new Permanent("never")))
     await queue.add("good", { id: "a" })
     assert.isUndefined(await queue.result("a"))
     await producer.add("bad", { id: "a" })

@@ -2,14 +2,17 @@
 import { SettingText } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { Argument, Command, Flag } from "effect/cli"
-import { misused } from "../ExitStatus.ts"
 import { endpoints, Json, repeated, timeout, toggle } from "../Flags.ts"
 
 export const importCommand = Command.make("import", {
   endpoints,
   timeout,
   overwrite: toggle("overwrite", "Replace keys that exist with another value, instead of keeping them", "none"),
-  allowEmpty: toggle("allow-empty", "With --overwrite, also replace a value with an empty one", "none"),
+  allowEmpty: toggle(
+    "allow-empty",
+    "Import an export of etcd whose values are all empty. With --overwrite, also replace a value with an empty one",
+    "none"
+  ),
   withTtl: toggle("with-ttl", "Import keys with a TTL too, and count their remaining time from now", "none"),
   include: repeated(
     "include",
@@ -22,7 +25,6 @@ export const importCommand = Command.make("import", {
   file: Argument.String("file").pipe(Argument.withDescription("The file with the keys, or - for standard input"))
 }, (flags) =>
   Effect.gen(function*() {
-    if (flags.allowEmpty && !flags.overwrite) return yield* misused("--allow-empty needs --overwrite")
     const { importKeys } = yield* Effect.promise(() => import("../import/importKeys.ts"))
     yield* importKeys({ ...flags, json: yield* Json })
   })).pipe(

@@ -36,8 +36,8 @@ export class Tally {
   readonly skips = { lease: 0, ttl: 0, internal: 0, duplicate: 0 }
   readonly #duplicates: Array<string> = []
   readonly #prefixes = new Map<string, OwnRecord & { keys: number }>()
-  /** The records whose Consul flags or namespaces are lost, and those of etcd without and with a value. */
-  readonly #losses = { flags: 0, namespaces: 0, etcdEmpty: 0, etcdValues: 0 }
+  /** The records whose Consul flags or namespaces are lost. */
+  readonly #losses = { flags: 0, namespaces: 0 }
   /** A step has ended without learning the outcome of its write. */
   mayHaveStoredMore = false
 
@@ -54,10 +54,9 @@ export class Tally {
   }
 
   /** Counts what a record that is not skipped leaves behind. */
-  noteLosses({ format, hasFlags, hasNamespace, value }: ImportRecord): void {
+  noteLosses({ hasFlags, hasNamespace }: ImportRecord): void {
     if (hasFlags) this.#losses.flags++
     if (hasNamespace) this.#losses.namespaces++
-    if (format === "etcd") this.#losses[value.length === 0 ? "etcdEmpty" : "etcdValues"]++
   }
 
   skipOwn(own: OwnRecord): void {
@@ -94,7 +93,7 @@ export class Tally {
   }
 
   #listNotices(): ReadonlyArray<string> {
-    const { etcdEmpty, etcdValues, flags, namespaces } = this.#losses
+    const { flags, namespaces } = this.#losses
     // The keys of indexes cannot be written.
     const mayInclude = [...this.#prefixes.values()].some(({ kind }) => kind !== "indexes")
     const rows: ReadonlyArray<readonly [applies: boolean, text: string]> = [
@@ -103,11 +102,6 @@ export class Tally {
         namespaces > 0,
         `Consul's namespaces and partitions of ${countKeys(namespaces)} are not imported, so equal keys of several ` +
         "become one"
-      ],
-      [
-        etcdEmpty > 0 && etcdValues === 0,
-        "all values of this export are empty. If it was made with --keys-only, export again without that, and import " +
-        "with --overwrite"
       ],
       [mayInclude, "if skipped records are keys of your own, import them with --include PREFIX"]
     ]

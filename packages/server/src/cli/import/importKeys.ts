@@ -8,6 +8,7 @@ import { notice } from "../Notices.ts"
 import { describeSteps, withProgress } from "../Progress.ts"
 import { canReadTwice, nameInput } from "../streams/Input.ts"
 import { BatchWriter, type StoreError, type WriteFlags } from "./BatchWriter.ts"
+import { EmptyValues } from "./EmptyValues.ts"
 import { OwnRecords } from "./OwnRecords.ts"
 import { type ReadFlags, readRecords } from "./readRecords.ts"
 import type { ImportRecord } from "./Records.ts"
@@ -79,7 +80,10 @@ export const importKeys = Effect.fnUntraced(function*(flags: ImportFlags) {
       const report = (waitsFor?: string): void => show(describeProgress(tally.total, checked?.total, waitsFor))
       const writer = new BatchWriter(store, flags, tally, report)
       if (checked?.largest !== undefined && !dryRun) yield* writer.check(checked.largest)
-      const read = yield* readRecords(flags, (records) => writer.add(selectRecords(records, flags, own, tally)))
+      const empty = new EmptyValues(flags.allowEmpty)
+      const add = (records: ReadonlyArray<ImportRecord>) => writer.add(selectRecords(records, flags, own, tally))
+      const read = yield* readRecords(flags, (records) => Effect.flatMap(empty.pass(records), add))
+      yield* empty.end()
       yield* writer.flush()
       return read
     })).pipe(Effect.mapError((failure) => dryRun ? failure : explainStop(failure, tally)))

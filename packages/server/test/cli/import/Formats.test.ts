@@ -82,11 +82,16 @@ it.live("reads a file of Consul without flags only if it is told to", () =>
     assert.deepStrictEqual([(yield* importFile(file, "--consul")).status, yield* readStore], [0, { a: "1" }])
   })))
 
-it.live("says how to mend the import of etcd's keys without their values", () =>
+// fails-with: keys-of-etcd-are-imported-alone
+it.live("refuses etcd's keys without their values, unless they are meant to be empty", () =>
   onNode(Effect.fnUntraced(function*() {
     const keysOnly = etcd.replaceAll(/,"value":"[^"]*"/g, "")
-    assert.match((yield* importFile(keysOnly)).stderr, /made with --keys-only, .* import with --overwrite/)
-    assert.notInclude((yield* importFile(etcd, "--overwrite")).stderr, "--keys-only")
+    const { status, stderr } = yield* importFile(keysOnly)
+    assert.deepStrictEqual([status, yield* readStore], [2, {}])
+    assert.match(stderr, /made with --keys-only, .* add --allow-empty/)
+    yield* importFile(keysOnly, "--allow-empty")
+    assert.hasAllKeys(yield* readStore, Object.keys(expected))
+    yield* importFile(etcd, "--overwrite")
     assert.deepStrictEqual(yield* readStore, expected)
   })))
 

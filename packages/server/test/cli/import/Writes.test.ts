@@ -40,7 +40,6 @@ it.live("replaces a value only when asked, and with an empty one only when asked
     assert.deepStrictEqual(yield* readStore, { ...before, other: "2", new: "" })
     expect(yield* importAsJson(file, "--overwrite", "--allow-empty")).toMatchObject({ equal: 3, replaced: 1 })
     assert.deepStrictEqual(yield* readStore, { same: "1", other: "2", emptied: "", new: "" })
-    assert.strictEqual((yield* importFile(file, "--allow-empty")).status, 2)
   })))
 
 it.live("applies records with the same key in their order", () =>

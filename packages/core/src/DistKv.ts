@@ -174,10 +174,7 @@ export interface DeleteResult {
   readonly previous?: Entry | null | undefined
 }
 
-/**
- * What `modify` does with an entry: sets its value, deletes it, or leaves it as it is. A new value for a key
- * with a lease or a time to live needs `keepLease`, `ttl` or `lease`.
- */
+/** What `modify` does with an entry. A value for one with a lease or a TTL needs `keepLease`, `ttl` or `lease`. */
 export type EntryChange =
   | { readonly value: Uint8Array | string } & AttachOptions & LeaseOption
   | "delete"

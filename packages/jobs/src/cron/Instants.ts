@@ -7,6 +7,8 @@ import { expandPattern, nicknames } from "./Patterns.ts"
 export interface Instants {
   /** The first instant after a time, or Infinity. */
   readonly findNext: (after: number) => number
+  /** The zone's offset at a time, by this process's rules. Undefined if the instants do not depend on the hour. */
+  readonly findOffset?: (time: number) => number
 }
 
 const maxPatternLength = 1000
@@ -57,7 +59,10 @@ export const parseInstants = (pattern: string, timeZone: string): Result.Result<
     const next = compile(text, timeZone).nextRun(DateTime.toDateUtc(DateTime.makeUnsafe(after)))
     return known.next = next?.getTime() ?? Infinity
   }
-  return findNext(0) === Infinity ? refuse(`${title} names a day that never comes`) : Result.succeed({ findNext })
+  if (findNext(0) === Infinity) return refuse(`${title} names a day that never comes`)
+  if (timeZone === "UTC" || text.endsWith(" * * * *")) return Result.succeed({ findNext })
+  const findOffset = (time: number): number => DateTime.zonedOffset(DateTime.makeZonedUnsafe(time, { timeZone }))
+  return Result.succeed({ findNext, findOffset })
 }
 
 /** The latest instant after `after` and up to `until`, or null. It bisects, since an outage may miss millions. */

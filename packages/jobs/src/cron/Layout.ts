@@ -54,7 +54,9 @@ const ScheduleRecord = Schema.Struct({
   /** The last instant that was taken, or the time of the declaration. */
   last: Time,
   /** Times before `last` in which no instant was taken, without their ends. See `Timing.ts`. */
-  gaps: Schema.Array(Schema.Struct({ from: Time, to: Time }))
+  gaps: Schema.Array(Schema.Struct({ from: Time, to: Time })),
+  /** The last instant that was taken, and the zone's offset then by the rules of the process that took it. */
+  taken: Schema.optional(Schema.Struct({ instant: Time, offset: Schema.Int }))
 })
 export type ScheduleRecord = typeof ScheduleRecord.Type
 

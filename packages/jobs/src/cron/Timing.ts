@@ -37,8 +37,17 @@ export const applyDeclaration = (stored: ScheduleRecord | null, declared: Declar
   if (stored === null) return { ...declared, last: now, gaps: [] }
   return stored.pattern === declared.pattern && stored.timeZone === declared.timeZone
     ? { ...stored, ...declared }
-    : closeUntil({ ...stored, ...declared }, now)
+    : closeUntil({ ...stored, ...declared, taken: undefined }, now)
 }
+
+/**
+ * The time after which instants are open. The process that took the last one may have other rules for the zone. Its
+ * local time then comes again by the rules of this one, and must not give a second job.
+ */
+const findClosedUntil = ({ last, taken }: ScheduleRecord, { findOffset }: Instants): number =>
+  taken === undefined || findOffset === undefined
+    ? last
+    : Math.max(last, taken.instant + taken.offset - findOffset(taken.instant))
 
 export interface Due {
   readonly instant: number
@@ -48,7 +57,7 @@ export interface Due {
 
 /** `since` is the time at which this process declared the schedule. */
 export const findDue = (record: ScheduleRecord, instants: Instants, now: number, since: number): Due | null => {
-  const { gaps, last, missed } = record
+  const { gaps, missed } = record
   const punctual = Math.max(since, now - graceMs)
   if (isFarBehind(record, now)) {
     const gap = gaps.find(({ from, to }) => from < now && now < to)
@@ -60,17 +69,21 @@ export const findDue = (record: ScheduleRecord, instants: Instants, now: number,
     const isSplit = instants.findNext(gap.from) < instant
     return { instant, record: { ...record, gaps: isSplit ? addGap({ gaps: rest, last: gap.from }, instant) : rest } }
   }
+  const last = findClosedUntil(record, instants)
   const instant = findLatest(instants, missed === "skip" ? Math.max(last, punctual) : last, now)
   if (instant === null) return null
   const hasPassedAny = instants.findNext(last) < instant
-  return { instant, record: { ...record, last: instant, gaps: hasPassedAny ? addGap(record, instant) : gaps } }
+  const taken = instants.findOffset && { taken: { instant, offset: instants.findOffset(instant) } }
+  const closed = { ...record, ...taken, last: instant, gaps: hasPassedAny ? addGap(record, instant) : gaps }
+  return { instant, record: closed }
 }
 
 /** The next open instant after `now`. */
-export const findUpcoming = (record: ScheduleRecord, { findNext }: Instants, now: number): number => {
+export const findUpcoming = (record: ScheduleRecord, instants: Instants, now: number): number => {
+  const { findNext } = instants
   for (const { from, to } of record.gaps) {
     const next = to > now ? findNext(Math.max(from, now)) : Infinity
     if (next < to && isFarBehind(record, next)) return next
   }
-  return findNext(Math.max(record.last, now))
+  return findNext(Math.max(findClosedUntil(record, instants), now))
 }

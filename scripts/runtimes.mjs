@@ -53,8 +53,11 @@ const check = (title, cwd, [name = "", ...args], expected) => {
   return false
 }
 
-const tour = readFileSync(join(root, "packages/promises/test/children/tour.ts"), "utf8")
-  .replace('"../../src/index.ts"', '"distkv/promises"')
+/** @param {string} name */
+const readProgram = (name) =>
+  readFileSync(join(root, "packages/promises/test/children", name), "utf8")
+    .replace('"../../src/index.ts"', '"distkv/promises"')
+    .replace('"../../src/adapters/index.ts"', '"distkv/adapters"')
 
 const required = `const { open } = require("distkv/promises")
 open({ memory: true }).then(async (kv) => {
@@ -105,7 +108,7 @@ const install = (name, command, packages) => {
   const project = join(folder, name)
   mkdirSync(project)
   writeFileSync(join(project, "package.json"), '{ "private": true, "type": "module" }')
-  writeFileSync(join(project, "tour.ts"), tour)
+  for (const name of ["tour.ts", "slips.ts"]) writeFileSync(join(project, name), readProgram(name))
   writeFileSync(join(project, "required.cjs"), required)
   writeFileSync(join(project, "exiting.mjs"), exiting)
   writeFileSync(join(project, "indexing.mjs"), indexing)
@@ -137,6 +140,7 @@ for (const [name, command] of Object.entries(runtimes)) {
   check(`${name}: the same in a thread`, project, [...runTour, `${name}-thread`, "thread"], "ok\n")
   check(`${name}: an exit beside a busy thread`, project, [...command, "exiting.mjs", `${name}-exit`], "ok\n")
   check(`${name}: the keys of indexes`, project, [...command, "indexing.mjs", `${name}-indexes`], "ok\n")
+  check(`${name}: mistakes in a transaction`, project, [...command, "slips.ts", `${name}-slips`], "ok\n")
   check(`${name}: require`, project, [...command, "required.cjs"], "ok\n")
   check(`${name}: the Express example`, project, [process.execPath, "express/demo.ts", ...command], output)
 }

@@ -123,7 +123,7 @@ export type WriteOutcome =
 /** The options of `set`. */
 export interface SetOptions extends WriteOptions, AttachOptions {
   /** Set the key only if its `modRevision` is this one (compare-and-set). 0 means that the key must not exist. */
-  readonly ifRevision?: number | undefined
+  readonly ifRevision?: number
   /** Return the entry that was replaced. */
   readonly previous?: boolean | undefined
   /** Keep the present value, and change only what the key is attached to. The value of the call must be empty. */
@@ -161,7 +161,7 @@ export interface SetResult {
 /** The options of `delete`. */
 export interface DeleteOptions extends WriteOptions {
   /** Delete the key only if its `modRevision` is this one, at least 1. */
-  readonly ifRevision?: number | undefined
+  readonly ifRevision?: number
   /** Return the entry that was deleted. */
   readonly previous?: boolean | undefined
 }
@@ -208,13 +208,13 @@ export interface RangeOptions extends ReadOptions {
 
 /** The options of `list`. */
 export interface ListOptions extends RangeOptions {
-  /** The maximum number of entries. Default: 1,000; maximum: 10,000. */
+  /** The most entries of a page, up to 10,000. Without it and `after`, the list has the whole range, or fails. */
   readonly limit?: number | undefined
   /** Return the number of entries in the whole range. */
   readonly count?: boolean | undefined
 }
 
-/** A consistent page of at most `limit` entries and 4 MiB. */
+/** Entries of one revision. A page has at most `limit` entries and 4 MiB. */
 export interface ListResult extends ReadInfo {
   readonly entries: ReadonlyArray<Entry>
   readonly more: boolean

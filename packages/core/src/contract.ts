@@ -138,11 +138,15 @@ export { escapeLogText } from "./requests/LogText.ts"
 export { CallOrder } from "./requests/order/CallOrder.ts"
 export * as Requests from "./requests/Requests.ts"
 export {
-  type AnyCall,
   type CallTable,
+  type DescribeCall,
   describeCollection,
   describeIndexCalls,
   describeQueue,
+  describeSchedule,
+  electionCalls,
+  leaseCalls,
+  scheduleCalls,
   storeCalls,
   wrapCalls
 } from "./requests/slips/Accesses.ts"
@@ -157,7 +161,7 @@ export { Spans, writeTraceparent } from "./Spans.ts"
 export { TimeSkips } from "./TimeSkips.ts"
 export { type Attempt, awaitRemedy } from "./transactions/Attempt.ts"
 export { AttemptCollection } from "./transactions/AttemptCollection.ts"
-export { admitOuterWrites, runWithSlipChecks } from "./transactions/Slips.ts"
+export { runWithSlipChecks } from "./transactions/Slips.ts"
 export { Transaction, type TransactionRunner } from "./transactions/Transaction.ts"
 export type {
   TransactionCollection,

@@ -3,6 +3,7 @@
  * `modify`. Calls that leave it as it is, such as the successes of a healthy circuit, cost only shared reads.
  */
 import { DistKv, type Entry, type EntryChange } from "@distkv/core"
+import { withCallsOutside } from "@distkv/core/internal"
 import { Duration, Effect, Equal, Layer, Result } from "effect"
 import { CircuitBreaker } from "effect/persistence"
 import { admit, Circuit, describe, record, renew, type Step, toFiniteMillis } from "./internal/breaker/Circuit.ts"
@@ -90,7 +91,7 @@ const makeStore = (
 
 /** Provides the `CircuitBreakerStore`, for any number of breakers. Default prefix: `circuitbreaker/`. */
 export const layerStore = (options: Options = {}): Layer.Layer<CircuitBreaker.CircuitBreakerStore, never, DistKv> =>
-  Layer.effect(CircuitBreaker.CircuitBreakerStore, Effect.map(DistKv, (kv) => makeStore(kv, options)))
+  Layer.effect(CircuitBreaker.CircuitBreakerStore, Effect.map(DistKv, (kv) => withCallsOutside(makeStore(kv, options))))
 
 /** Provides the `CircuitBreaker`. It takes the options of `CircuitBreaker.layer`, and those of the store. */
 export const layer = (

@@ -3,6 +3,7 @@
  * after the byte 0xFF, which no UTF-8 text contains.
  */
 import { DistKv, type ServiceError } from "@distkv/core"
+import { withCallsOutside } from "@distkv/core/internal"
 import { Effect, Layer, Stream } from "effect"
 import { KeyValueStore } from "effect/persistence"
 import { isUtf8 } from "node:buffer"
@@ -76,4 +77,7 @@ const makeStore = (kv: DistKv["Service"], prefix: string): KeyValueStore.KeyValu
  * pure, because it runs again after a conflict.
  */
 export const layer = (options?: PrefixOption): Layer.Layer<KeyValueStore.KeyValueStore, never, DistKv> =>
-  Layer.effect(KeyValueStore.KeyValueStore, Effect.map(DistKv, (kv) => makeStore(kv, options?.prefix ?? "kv/")))
+  Layer.effect(
+    KeyValueStore.KeyValueStore,
+    Effect.map(DistKv, (kv) => withCallsOutside(makeStore(kv, options?.prefix ?? "kv/")))
+  )

@@ -3,7 +3,7 @@
  * its process's lease, so the elements of a lost process become available again without a sweeper.
  */
 import { DistKv, type DurationInput } from "@distkv/core"
-import { makeProcessLease, withSeveralCommits } from "@distkv/core/internal"
+import { makeProcessLease, outsideOfRun, withCallsOutside, withSeveralCommits } from "@distkv/core/internal"
 import { defaultQueuePrefix, makeEngine, makeSharedTxn, queueAt } from "@distkv/jobs/internal"
 import { Effect, Layer, type Scope } from "effect"
 import { PersistedQueue } from "effect/persistence"
@@ -57,7 +57,7 @@ const makeStore = Effect.fnUntraced(function*(
 
 /** Provides the `PersistedQueueStore`. Default prefix: `queue/`. */
 export const layerStore = (options: Options = {}): Layer.Layer<PersistedQueue.PersistedQueueStore, never, DistKv> =>
-  Layer.effect(PersistedQueue.PersistedQueueStore, makeStore(options))
+  Layer.effect(PersistedQueue.PersistedQueueStore, Effect.map(outsideOfRun(makeStore(options)), withCallsOutside))
 
 /** Provides what `PersistedQueue.make` and `PersistedQueue.layerCleanup` need. Default prefix: `queue/`. */
 export const layer = (

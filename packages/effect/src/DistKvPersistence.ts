@@ -1,6 +1,6 @@
 /** Effect's `Persistence`, for `PersistedCache` and `RequestResolver.persisted`: caches that all processes share. */
 import { DistKv, type Entry, maxTxnOperations, Op, type ServiceError, type SetOp, StorageFull } from "@distkv/core"
-import { warnSparingly, withCacheMark, withSeveralCommits } from "@distkv/core/internal"
+import { warnSparingly, withCacheMark, withCallsOutside, withSeveralCommits } from "@distkv/core/internal"
 import { Array as Arr, Clock, Duration, Effect, Layer, Result, Schema } from "effect"
 import { Persistence } from "effect/persistence"
 import { deletePrefix } from "./internal/DeletePrefix.ts"
@@ -118,7 +118,7 @@ export const layerBacking = (options?: PrefixOption): Layer.Layer<Persistence.Ba
     Effect.map(DistKv, (kv) => ({
       make: (storeId) => {
         const prefix = `${options?.prefix ?? "persistence/"}${segment(storeId)}/`
-        return Effect.map(Clock.Clock, (clock) => makeStore(kv, clock, prefix))
+        return Effect.map(Clock.Clock, (clock) => withCallsOutside(makeStore(kv, clock, prefix)))
       }
     }))
   )

@@ -3,6 +3,7 @@
  * admitted calls of a process share a commit, and refused ones share a read.
  */
 import { DistKv, type Entry, type EntryChange } from "@distkv/core"
+import { withCallsOutside } from "@distkv/core/internal"
 import { Effect, Layer, Result, Schema } from "effect"
 import { RateLimiter } from "effect/persistence"
 import { expiringCodec } from "./internal/Expiring.ts"
@@ -65,7 +66,10 @@ const makeStore = (kv: DistKv["Service"], prefix: string): RateLimiter.RateLimit
 
 /** Provides the `RateLimiterStore`. Default prefix: `ratelimit/`. */
 export const layerStore = (options?: PrefixOption): Layer.Layer<RateLimiter.RateLimiterStore, never, DistKv> =>
-  Layer.effect(RateLimiter.RateLimiterStore, Effect.map(DistKv, (kv) => makeStore(kv, options?.prefix ?? "ratelimit/")))
+  Layer.effect(
+    RateLimiter.RateLimiterStore,
+    Effect.map(DistKv, (kv) => withCallsOutside(makeStore(kv, options?.prefix ?? "ratelimit/")))
+  )
 
 /** Provides the `RateLimiter`. Default prefix: `ratelimit/`. */
 export const layer = (options?: PrefixOption): Layer.Layer<RateLimiter.RateLimiter, never, DistKv> =>

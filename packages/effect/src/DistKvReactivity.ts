@@ -1,6 +1,6 @@
 /** Effect's `Reactivity` across processes: a query reruns when its data changes, whichever process changed it. */
 import { DistKv, type ServiceError, type WatchEvent, type WatchMessage, type WatchRange } from "@distkv/core"
-import { keepFollowing, keepWatching } from "@distkv/core/internal"
+import { keepFollowing, keepWatching, outsideOfRun } from "@distkv/core/internal"
 import { Context, Deferred, Effect, Layer, type Scope, Stream } from "effect"
 import { Reactivity } from "effect/reactivity"
 import { randomUUID } from "node:crypto"
@@ -92,4 +92,4 @@ const make = Effect.fnUntraced(function*(
  * prefix (default: `reactivity/`). `invalidateUnsafe` stays within the process.
  */
 export const layer = (options?: PrefixOption): Layer.Layer<Reactivity.Reactivity, ServiceError, DistKv> =>
-  Layer.effect(Reactivity.Reactivity, make(`${options?.prefix ?? "reactivity/"}invalidated`))
+  Layer.effect(Reactivity.Reactivity, outsideOfRun(make(`${options?.prefix ?? "reactivity/"}invalidated`)))

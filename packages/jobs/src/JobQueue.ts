@@ -47,8 +47,8 @@ export const JobQueue: {
       const terms = checkWorkOptions(capture(given))
       return terms instanceof InvalidRequest
         ? Effect.fail(terms)
-        : Effect.suspend(() =>
-          outsideOfRun(() => startInGroups(source.queue.kv, startWorker(source, toHandler(handler), terms)))
+        : outsideOfRun(
+          Effect.suspend(() => startInGroups(source.queue.kv, startWorker(source, toHandler(handler), terms)))
         )
     }
     const ops: JobQueue<A>["ops"] = (data, given) => keepingRunOpen(producer.calls.ops(data, given))

@@ -5,6 +5,7 @@ import {
   identifyStore,
   invalid,
   isObject,
+  markSingleUse,
   notingCommits,
   refuse,
   runCodec,
@@ -132,7 +133,7 @@ export const makeProducer = <A, In>(
     ops: (data, options) =>
       Effect.flatMap(makeDraft(data, options), (draft) =>
         draft.id === undefined
-          ? Effect.map(prepareJob(queue, draft), ({ ops }) => ops)
+          ? Effect.map(prepareJob(queue, draft), ({ ops }) => markSingleUse(ops))
           : refuse("ops takes no id, since operations cannot detect a duplicate: use add, or give the txn a guard")),
     ...makeManagementCalls(queue, terms)
   }

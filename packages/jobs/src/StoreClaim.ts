@@ -16,6 +16,6 @@ export const claimInStore = (
   txn: Pick<Txn, "if" | "then"> = {}
 ): Effect.Effect<Claimed | null, ServiceError> =>
   Effect.map(
-    findOwnTxn(kv)({ if: txn.if, then: txn.then, claim } as Txn),
+    findOwnTxn(kv)({ if: txn.if ?? [], then: txn.then, claim } as Txn),
     ({ responses, revision, succeeded }) => succeeded ? { ...responses.at(-1) as ClaimResponse, revision } : null
   )

@@ -1,7 +1,7 @@
 /** Mistakes and crowds get a clear word, and no flood. */
 import { getEventListeners } from "node:events"
 import { assert, it, onTestFinished, vi } from "vitest"
-import { connect, type LogEntry, Op } from "../src/index.ts"
+import { connect, type LogEntry } from "../src/index.ts"
 import { closeAtEnd, makeDirectory, openForTest, rejection } from "./Stores.ts"
 
 const logInto = (lines: Array<string>) =>
@@ -29,22 +29,12 @@ it.each([false, true])("each misspelt nested option is named once (thread: %s)",
   ])
 }, 120_000)
 
-it("a range delete from an empty key warns, and still deletes", async () => {
-  const lines: Array<string> = []
-  const kv = await openForTest({ memory: true, ...logInto(lines) })
-  await kv.deleteRange({ all: true })
-  await kv.deleteRange({ from: "", to: "m" })
-  await kv.set("k", "v")
-  assert.strictEqual((await kv.deleteRange({ from: "" })).deleted, 1)
-  await kv.txn({ then: [Op.deleteRange({ from: "" })] })
-  assert.lengthOf(lines.filter((line) => line.includes("all: true")), 2)
-})
-
 it("a log function that rejects is reported on standard error", async () => {
   const printed = vi.spyOn(console, "error").mockImplementation(() => undefined)
   onTestFinished(() => printed.mockRestore())
   const log = (): unknown => Promise.reject(new Error("no collector"))
-  await (await openForTest({ memory: true, log })).deleteRange({ from: "" })
+  const kv = await openForTest({ memory: true, log })
+  await kv.transaction((tx) => void tx.get("left open"))
   assert.include(printed.mock.calls.join(), "no collector")
 })
 

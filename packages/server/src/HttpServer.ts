@@ -1,7 +1,7 @@
 /** The HTTP interface of one node: `DistKv` served on an `HttpListener`. */
 import { type EncryptionJson, maxTimeoutMs } from "@distkv/client/internal"
 import { DistKv, type DurationInput, type InvalidRequest } from "@distkv/core"
-import { type Access, type Backend, backendFor, maxTimerMs, passingOrder, Spans } from "@distkv/core/internal"
+import { type Access, type Backend, backendFor, maxTimerMs, servingOthers, Spans } from "@distkv/core/internal"
 import { Context, Effect, Exit, Fiber, Layer, Result, Scope } from "effect"
 import { monitorEventLoopDelay } from "node:perf_hooks"
 import { getHeapStatistics } from "node:v8"
@@ -113,7 +113,7 @@ const start = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spa
 const serve = Effect.fnUntraced(function*(options: HttpServerOptions, spans: Spans | null, access: Access | undefined) {
   const kv = yield* DistKv
   const listener = yield* HttpListener
-  const context = yield* passingOrder(Effect.context())
+  const context = yield* servingOthers(Effect.context())
   const run: Shared["run"] = Effect.runForkWith(context)
   // One timer covers the longest call and this time, so their sum is limited.
   const writeTimeoutMs = yield* checkTime("writeTimeout", options.writeTimeout ?? 30_000, 1, maxTimerMs - maxTimeoutMs)

@@ -42,9 +42,9 @@ const deleteRange = HttpApiEndpoint.delete("deleteRange", "/v1/kv", {
   error: writeFailures
 }).annotate(
   OpenApi.Description,
-  "Deletes all entries with a prefix, in a range, or (`all=true`) in the store, at one revision. If there are more " +
-    "than 10,000, nothing is deleted. With `limit` (1 to 10,000), only the first entries are deleted, and `more` " +
-    "tells whether others are left: repeat the call until it is false."
+  "Deletes all entries with a prefix, between `from` and `to`, or (`all=true`) in the store, at one revision. If " +
+    "there are more than 10,000, nothing is deleted. With `limit` (1 to 10,000), only the first entries are deleted, " +
+    "and `more` tells whether others are left: repeat the call until it is false."
 )
 
 export const Ranges = HttpApiGroup.make("ranges").add(list).add(deleteRange)

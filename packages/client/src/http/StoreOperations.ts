@@ -105,11 +105,9 @@ export const get = (key: string, options: ReadOptions & AtRevision = {}): Checke
 const withPrevious = <A extends { readonly previous?: EntryJson | null }>({ previous, ...result }: A) =>
   previous === undefined ? result : { ...result, previous: previous === null ? null : toEntry(previous) }
 
-const makeGuard = (ifRevision: number | undefined): Record<string, string> | InvalidRequest => {
-  if (ifRevision === undefined) return {}
-  if (!Number.isSafeInteger(ifRevision) || ifRevision < 0) {
-    return refuse("ifRevision must be a whole number of at least 0")
-  }
+const makeGuard = (options: Pick<DeleteOptions, "ifRevision">): Record<string, string> | InvalidRequest => {
+  const ifRevision = Requests.checkIfRevision(options, 0)
+  if (ifRevision === null || ifRevision instanceof InvalidRequest) return ifRevision ?? {}
   return ifRevision === 0 ? { "if-none-match": "*" } : { "if-match": `"${ifRevision}"` }
 }
 
@@ -123,7 +121,7 @@ export const set = (
 ): Checked<SetResult> => {
   if (!isKey(key)) return refuse(keyRule)
   if (typeof value === "string" && !value.isWellFormed()) return refuse("a text value must be a well-formed string")
-  const guard = makeGuard(options.ifRevision)
+  const guard = makeGuard(options)
   if (guard instanceof InvalidRequest) return guard
   const { keepLease, keepValue, lease, previous } = options
   const ttl = options.ttl === undefined ? undefined : Requests.ttlOf(options.ttl)
@@ -141,12 +139,12 @@ const decodeDelete = decodeJson(DeleteJson)
 
 export const remove = (
   key: string,
-  { ifRevision, previous }: DeleteOptions = {},
+  { previous, ...options }: DeleteOptions = {},
   once: Once
 ): Checked<DeleteResult> => {
   if (!isKey(key)) return refuse(keyRule)
-  if (ifRevision === 0) return refuse("the ifRevision of a delete must be at least 1")
-  const guard = makeGuard(ifRevision)
+  if (options.ifRevision === 0) return refuse("the ifRevision of a delete must be at least 1")
+  const guard = makeGuard(options)
   if (guard instanceof InvalidRequest) return guard
   const headers = { ...guard, ...idempotencyHeaders(once) }
   return {

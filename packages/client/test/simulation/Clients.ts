@@ -32,7 +32,7 @@ const callOnce = (world: ClientWorld, kv: Service, key: string, mustBeServed: (s
     const call: Effect.Effect<{ readonly revision: number }, ServiceError> = what === "get"
       ? Effect.catchTag(kv.get("absent", options), "KeyNotFound", Effect.succeed)
       : what === "set"
-      ? kv.set(key, "v", { ...options, ifRevision: random.pick([0, undefined]) })
+      ? kv.set(key, "v", { ...options, ...random.pick([{ ifRevision: 0 }, {}]) })
       : kv.txn({ then: [Op.set(key, "v"), Op.get(key)] }, options)
     return Effect.map(Effect.result(call), (outcome) => {
       ledger.noteCall(`${what} ${key}`, outcome, host.runningMs - began, world.hasOneFault && mustBeServed(startedAt))

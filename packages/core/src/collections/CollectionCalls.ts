@@ -74,7 +74,7 @@ export interface CollectionEntriesOptions<At extends number | undefined = number
 export interface CollectionListOptions<At extends number | undefined = number | undefined>
   extends CollectionEntriesOptions<At>
 {
-  /** The maximum number of entries. Default: 1,000; maximum: 10,000. */
+  /** The most entries of a page, up to 10,000. Without it and `after`, the list has the whole range, or fails. */
   readonly limit?: number | undefined
   /** Return the number of keys in the whole range. */
   readonly count?: boolean | undefined

@@ -36,7 +36,7 @@ export class PerStore<Key, Part> {
       const open = shared.users++ > 0
         ? Effect.void
         : Deferred.into(
-          Scope.provide(Effect.withTracerEnabled(outsideOfRun(() => make), false), shared.scope),
+          Scope.provide(Effect.withTracerEnabled(outsideOfRun(make), false), shared.scope),
           shared.part
         )
       const leave = makeLeave(parts, key, shared)

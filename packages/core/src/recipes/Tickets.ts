@@ -8,6 +8,7 @@ import type { DistKv, ReadOptions } from "../DistKv.ts"
 import type { ReadError } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { maxCallMs } from "../domain/PeerMessage.ts"
+import { askForPage } from "../requests/lists/WholeList.ts"
 import { countUtf8Bytes } from "../requests/Values.ts"
 
 /** Rights on a prefix include the same prefix below this one. */
@@ -105,7 +106,7 @@ export class Tickets {
 
   read(prefix: string, options: ReadOptions): Effect.Effect<Line, ReadError> {
     return Effect.map(
-      Effect.suspend(() => this.list({ prefix, ...options })),
+      Effect.suspend(() => this.list(askForPage({ prefix, ...options }))),
       ({ entries, revision }) => toLine(prefix, entries, revision)
     )
   }

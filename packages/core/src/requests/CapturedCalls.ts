@@ -2,15 +2,17 @@
  * The outermost layer of a node's and a client's `DistKv`: each call gets copies of its arguments, and each write
  * its place in the order. Each member is written out, so that a new call does not compile without its line.
  */
-import { Effect } from "effect"
-import type { DistKv } from "../DistKv.ts"
+import type { DistKv, WriteOptions } from "../DistKv.ts"
 import { capture, captureBatch, captureValue } from "../domain/calls/Capture.ts"
+import type { Txn } from "../Txn.ts"
+import { withWholeTxnLists } from "./lists/TxnLists.ts"
+import { withWholeLists } from "./lists/WholeList.ts"
 import { CallOrder } from "./order/CallOrder.ts"
 import { type OrderedWrites, orderWrites } from "./order/OrderedWrites.ts"
-import { storeCalls } from "./slips/Accesses.ts"
+import { electionCalls, leaseCalls, storeCalls } from "./slips/Accesses.ts"
 import { withSlipChecks } from "./slips/FiberCalls.ts"
+import { findOpenEnd, findOpenPart, unlessOpen } from "./slips/OpenEnds.ts"
 import { makeIdentifiable } from "./StoreIdentity.ts"
-import { deletesUnbounded, isUnbounded, warnOfUnboundedDelete } from "./Warnings.ts"
 
 type Service = DistKv["Service"]
 
@@ -22,21 +24,28 @@ const inner = new WeakMap<Service, { readonly kv: Service; readonly txn: Service
 
 export const withCapturedArguments = (kv: Service): Service => {
   const order = new CallOrder()
-  const writes = orderWrites(kv, order)
-  const txn = warningOfUnbounded(kv, writes)
-  const captured = makeIdentifiable(wrap(kv, { ...writes, txn }))
+  const writes = withSafeDefaults(kv, orderWrites(kv, order))
+  const captured = makeIdentifiable(wrap(kv, writes))
   order.serve(captured)
-  const service = withSlipChecks(captured, captured, storeCalls)
-  inner.set(service, { kv, txn })
+  const service: Service = {
+    ...withSlipChecks(captured, captured, storeCalls),
+    leases: withSlipChecks(captured, captured.leases, leaseCalls),
+    election: (name, options) => withSlipChecks(captured, captured.election(name, options), electionCalls)
+  }
+  inner.set(service, { kv, txn: writes.txn })
   return service
 }
 
 /** The service without that layer, for a wrapper that has copied the arguments itself. */
 export const withoutCapturing = (service: Service): Service => inner.get(service)?.kv ?? service
 
-const warningOfUnbounded = (kv: Service, writes: OrderedWrites): Service["txn"] => (txn, options) => {
-  const call = writes.txn(txn, options)
-  return deletesUnbounded(txn) ? Effect.andThen(warnOfUnboundedDelete(kv), call) : call
+const withSafeDefaults = (kv: Service, writes: OrderedWrites): OrderedWrites => {
+  const send = withWholeTxnLists(kv, writes.txn)
+  return {
+    ...writes,
+    deleteRange: (options) => unlessOpen(findOpenEnd(options), writes.deleteRange(options)),
+    txn: ((txn: Txn, options?: WriteOptions) => unlessOpen(findOpenPart(txn), send(txn, options))) as Service["txn"]
+  }
 }
 
 /** `txn` without a copy of its arguments, for a caller that has made them itself and changes them no more. */
@@ -45,15 +54,13 @@ export const findOwnTxn = (service: Service): Service["txn"] => inner.get(servic
 const wrap = (kv: Service, writes: OrderedWrites): Service => ({
   get: (key, options) => kv.get(key, capture(options)),
   getMany: capturing(kv.getMany),
-  list: capturing(kv.list),
+  list: capturing(withWholeLists(kv.list)),
   entries: capturing(kv.entries),
   watch: capturing(kv.watch),
   set: (key, value, options) => writes.set(key, captureValue(value), capture(options)),
   setMany: (entries, options) => writes.setMany(captureBatch(entries), capture(options)),
   delete: capturing(writes.delete),
-  deleteRange: capturing<Service["deleteRange"]>((options) =>
-    Effect.andThen(isUnbounded(options) ? warnOfUnboundedDelete(kv) : Effect.void, writes.deleteRange(options))
-  ),
+  deleteRange: capturing(writes.deleteRange),
   txn: (txn, options) => writes.txn(captureBatch(txn), capture(options)),
   modify: capturing(writes.modify),
   openSession: capturing(kv.openSession),

@@ -19,7 +19,7 @@ export { keyOf, leaseOf, ttlOf } from "./Checks.ts"
 export { grantOf } from "./GrantChecks.ts"
 export { keyPlaceOf, placeOf } from "./SessionChecks.ts"
 export { watchOf } from "./WatchChecks.ts"
-export { compactCommand, deleteCommand, deleteRangeCommand, setCommand } from "./WriteChecks.ts"
+export { checkIfRevision, compactCommand, deleteCommand, deleteRangeCommand, setCommand } from "./WriteChecks.ts"
 
 const defaultLimit = 1000
 const maxLimit = 10_000

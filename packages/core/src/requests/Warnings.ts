@@ -2,7 +2,6 @@
 import { Effect } from "effect"
 import { findUnknownNames } from "../domain/calls/Capture.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
-import type { Op, Txn, TxnRange } from "../Txn.ts"
 import { isObject } from "./Checks.ts"
 import { identifyStore } from "./StoreIdentity.ts"
 
@@ -34,17 +33,3 @@ export const warnOfUnknownOptions = (path: string, given: unknown, known: object
       { discard: true }
     )
   })
-
-/** An empty `from` is often a variable that was not set. The range has not been checked. */
-export const isUnbounded = (range: TxnRange | undefined): boolean =>
-  range?.from === "" && (range.to ?? range.prefix ?? range.all) === undefined
-
-const hasUnboundedDelete = (operations: ReadonlyArray<Op> | undefined): boolean =>
-  Array.isArray(operations) &&
-  operations.some((op?: { readonly deleteRange?: TxnRange }) => isUnbounded(op?.deleteRange))
-
-export const deletesUnbounded = (txn: Txn | undefined): boolean =>
-  hasUnboundedDelete(txn?.then) || hasUnboundedDelete(txn?.else)
-
-export const warnOfUnboundedDelete = (store: object): Effect.Effect<void> =>
-  warnSparingly(store, "unbounded", 'deleteRange with from: "" selects every key; if that is meant, use all: true')

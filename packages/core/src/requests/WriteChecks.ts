@@ -5,6 +5,7 @@ import { captureText } from "../domain/calls/Capture.ts"
 import { isByteArray, toOwnRealm } from "../domain/calls/Realms.ts"
 import { type Command, type KeyRange, maxDeleteRange, maxWideTxnOperations } from "../domain/Command.ts"
 import type { Key } from "../domain/Entry.ts"
+import type { Revision } from "../domain/Position.ts"
 import { attachNames, checkSetAttachment, isAttaching } from "./AttachChecks.ts"
 import {
   callNames,
@@ -61,6 +62,17 @@ export const checkValue = (value: Uint8Array | string, maxBytes: number): Checke
 export const checkWrittenValue = (value: Uint8Array | string, maxBytes: number): Checked<Uint8Array> =>
   checkValue(typeof value === "string" && value.isWellFormed() ? captureText(value) : value, maxBytes)
 
+/** A revision that is undefined often belongs to an entry that was missing, and must not mean "no condition". */
+export const checkIfRevision = (
+  options: Pick<SetOptions, "ifRevision"> | undefined,
+  least: number
+): Checked<Revision | null> =>
+  isObject(options) && "ifRevision" in options && options.ifRevision === undefined
+    ? invalid(
+      "ifRevision is undefined. For a set that needs the key to be absent pass 0; for no condition, leave it out"
+    )
+    : checkRevision("ifRevision", options?.ifRevision, least)
+
 export const setCommand = (
   key: string,
   value: Uint8Array | string,
@@ -71,7 +83,7 @@ export const setCommand = (
   if (typeof checkedKey !== "string") return checkedKey
   const bytes = checkWrittenValue(value, maxBytes)
   if (bytes instanceof InvalidRequest) return bytes
-  const ifRevision = checkRevision("ifRevision", options?.ifRevision, 0)
+  const ifRevision = checkIfRevision(options, 0)
   if (ifRevision instanceof InvalidRequest) return ifRevision
   const previous = checkFlag("previous", options?.previous)
   if (typeof previous !== "boolean") return previous
@@ -109,7 +121,7 @@ export const checkSetMany = (
 export const deleteCommand = (key: string, options: DeleteOptions | undefined): Checked<Command> => {
   const checkedKey = keyOf(key)
   if (typeof checkedKey !== "string") return checkedKey
-  const ifRevision = checkRevision("ifRevision", options?.ifRevision, 1)
+  const ifRevision = checkIfRevision(options, 1)
   if (ifRevision instanceof InvalidRequest) return ifRevision
   const previous = checkFlag("previous", options?.previous)
   if (typeof previous !== "boolean") return previous
@@ -122,14 +134,16 @@ export const compactCommand = (revision: number): Checked<Command> => {
   return checked instanceof InvalidRequest ? checked : { _tag: "Compact", revision: checked }
 }
 
+const needsOneRange = "a range delete needs exactly one of: a prefix, from and to, all"
+
 export const deleteRangeCommand = (options: DeleteRangeOptions): Checked<Command> => {
-  if (!isObject(options)) return invalid("a range delete needs exactly one of: a prefix, from and/or to, all")
+  if (!isObject(options)) return invalid(needsOneRange)
   const given = [
     options.prefix !== undefined,
     options.from !== undefined || options.to !== undefined,
     options.all !== undefined
   ].filter(Boolean).length
-  if (given !== 1) return invalid("a range delete needs exactly one of: a prefix, from and/or to, all")
+  if (given !== 1) return invalid(needsOneRange)
   const range = checkRange(options)
   if (range instanceof InvalidRequest) return range
   const { limit } = options

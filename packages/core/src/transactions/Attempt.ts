@@ -12,14 +12,16 @@ import { SortedKeys } from "../domain/calls/SortedKeys.ts"
 import type { Entry } from "../domain/Entry.ts"
 import type { KeyInterval } from "../domain/KeyInterval.ts"
 import type { Revision } from "../domain/Position.ts"
-import { isIncrement } from "../domain/Txn.ts"
+import { isIncrement, maxListed } from "../domain/Txn.ts"
 import { checkOptions, refuse } from "../recipes/Arguments.ts"
 import { attachNames, checkSetAttachment } from "../requests/AttachChecks.ts"
-import { type Checked, checkRevision, invalid, keyOf } from "../requests/Checks.ts"
+import { type Checked, invalid, keyOf } from "../requests/Checks.ts"
+import { asksForAll, completePage } from "../requests/lists/WholeList.ts"
 import { findPreconditions, type Precondition } from "../requests/order/Preconditions.ts"
+import { findSingleUses, type SingleUse, usedTwice } from "../requests/order/SingleUse.ts"
 import { checkGuard, checkOperation } from "../requests/TxnChecks.ts"
 import { owned } from "../requests/Values.ts"
-import { checkValue } from "../requests/WriteChecks.ts"
+import { checkIfRevision, checkValue } from "../requests/WriteChecks.ts"
 import { type DeleteOp, Guard, type SetOp } from "../Txn.ts"
 import type { Deadline } from "./Deadline.ts"
 import { findAsked, listWithWrites } from "./Listing.ts"
@@ -56,6 +58,8 @@ export class Attempt {
   readonly shown: Map<string, ReplacedValue> = new Map()
   /** The indexes of the collections that it has written to. */
   readonly preconditions: Set<Precondition> = new Set()
+  /** The marks of the jobs that it adds. */
+  readonly singleUses: Set<SingleUse> = new Set()
   /** True if the function has got a value with marks, which its result may contain. */
   hasMarks = false
   /** True once the function has returned. The code that it has left running may still read and write. */
@@ -107,8 +111,10 @@ export class Attempt {
     const writes = (range === null ? [] : this.written.within(range)).map((key) =>
       [key, this.writes.get(key)!] as const
     )
+    const read = (page: TransactionListOptions | undefined) => listWithWrites(this.reader, this.reads, writes, page)
+    const readAfter = (after?: string) => read({ ...options, after, limit: maxListed })
     return Effect.map(
-      listWithWrites(this.reader, this.reads, writes, options),
+      asksForAll(options) ? Effect.flatMap(readAfter(), (first) => completePage(first, readAfter)) : read(options),
       (page) => options?.keysOnly === true ? page : { ...page, entries: page.entries.map((entry) => this.show(entry)) }
     )
   }
@@ -133,7 +139,7 @@ export class Attempt {
     const options = capture(given)
     return Effect.flatMapEager(
       checkOptions(options, ["ifRevision"]),
-      () => this.note(key, "delete", options?.ifRevision)
+      () => this.note(key, "delete", options)
     )
   }
 
@@ -146,6 +152,10 @@ export class Attempt {
       if ((checked._tag !== "Set" && checked._tag !== "Delete") || checked.previous || isIncrement(checked)) {
         return refuse("add takes only Op.set and Op.delete, without previous; use the calls of tx for anything else")
       }
+    }
+    for (const use of findSingleUses(ops)) {
+      if (this.singleUses.has(use)) return Effect.fail(usedTwice())
+      this.singleUses.add(use)
     }
     for (const precondition of findPreconditions(ops) ?? []) this.preconditions.add(precondition)
     return ops.reduce<Noted>((before, op) => Effect.flatMapEager(before, () => this.addOne(op)), Effect.void)
@@ -179,14 +189,14 @@ export class Attempt {
         return Effect.fail(new CompareFailed({ current: null, revision: this.reader.revision ?? 0 as Revision }))
       }
       const write = combine(earlier === "delete" ? undefined : earlier, { value: keepValue ? null : value, attached })
-      return this.note(key, write, options.ifRevision)
+      return this.note(key, write, options)
     })
   }
 
-  private note(key: string, write: Write, ifRevision: number | undefined): Noted<never> {
+  private note(key: string, write: Write, options: Pick<DeleteOptions, "ifRevision"> | undefined): Noted<never> {
     const checked = this.checkKey(key)
     if (checked instanceof InvalidRequest) return Effect.fail(checked)
-    return ifValid(checkRevision("ifRevision", ifRevision, write === "delete" ? 1 : 0), (revision) => {
+    return ifValid(checkIfRevision(options, write === "delete" ? 1 : 0), (revision) => {
       if (revision !== null) this.guards.push(Guard.modRevision(key, "=", revision))
       if (write === "delete") this.shown.delete(key)
       if (!this.writes.has(key)) this.written.add(key)

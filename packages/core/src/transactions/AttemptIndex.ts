@@ -3,7 +3,7 @@
  * copy of the definition take one guard.
  */
 import { Effect } from "effect"
-import { type PageReads, readPage, type RecordPage } from "../collections/indexes/IndexPages.ts"
+import { type PageReads, readAllPages, readPage, type RecordPage } from "../collections/indexes/IndexPages.ts"
 import type { IndexQuery, Lookup } from "../collections/indexes/IndexQuery.ts"
 import type { OwnIndex } from "../collections/indexes/IndexSet.ts"
 import { makePageReader } from "../collections/indexes/Lookups.ts"
@@ -48,6 +48,6 @@ export const lookUpWithin = (attempt: Attempt, index: OwnIndex, lookup: Lookup):
     )
   }
   const readSample = (query: IndexQuery): Page =>
-    Effect.flatMap(now, (at) => outsideOfRun(() => makePageReader(index, {}, at + attempt.deadline.timeout())(query)))
-  return readRightPage(index, lookup, (query) => read(attempt, index, query), readSample)
+    Effect.flatMap(now, (at) => outsideOfRun(makePageReader(index, {}, at + attempt.deadline.timeout())(query)))
+  return readRightPage(index, lookup, (query) => readAllPages(query, (page) => read(attempt, index, page)), readSample)
 }

@@ -8,6 +8,7 @@ import type { ReadOptions } from "../DistKv.ts"
 import type { ReadError } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { checkEveryMs, idDigits, linePrefix, ticketsPrefix } from "../recipes/Tickets.ts"
+import { askForPage } from "../requests/lists/WholeList.ts"
 import type { Store } from "./RevisionReader.ts"
 
 const wideEnd = "*#turn-"
@@ -63,7 +64,7 @@ export class KnownTickets {
 
   /** Null if the caller may not list them. */
   private list(kv: Store, scope: string, options: ReadOptions): Effect.Effect<ReadonlyArray<Entry> | null, ReadError> {
-    return Effect.matchEffect(kv.list({ prefix: ticketsPrefix + scope, ...options }), {
+    return Effect.matchEffect(kv.list(askForPage({ prefix: ticketsPrefix + scope, ...options })), {
       onSuccess: ({ entries }) => Effect.succeed(entries),
       onFailure: (error) => {
         if (error._tag !== "InvalidRequest" || error.denied !== "Forbidden") return Effect.fail(error)

@@ -10,6 +10,7 @@ import type { CallOptions } from "../DistKv.ts"
 import { DeadlineExceeded, InvalidRequest } from "../DistKvError.ts"
 import { checkTimeout } from "../requests/Checks.ts"
 import { awaitPreconditions } from "../requests/order/Preconditions.ts"
+import { commitOnce } from "../requests/order/SingleUse.ts"
 import { writeOptions } from "../requests/WriteChecks.ts"
 import { Attempt } from "./Attempt.ts"
 import { checkOwnGuards, prepareCommit, sendCommit } from "./Commit.ts"
@@ -63,7 +64,9 @@ const repeat = Effect.fnUntraced(function*<A, E, R>(
     if (deadline.left() <= reserveMs) return yield* late(runs, turn)
     const sendNow = () => turn.commit(commit, (whole) => sendCommit(kv, whole, deadline))
     const send = () => Effect.flatMapEager(attempt.checkLateWrites(), sendNow)
-    const { revision, succeeded } = yield* repeatIfShed(deadline, send, () => turn.leaveLines())
+    const sending = repeatIfShed(deadline, send, () => turn.leaveLines())
+    const { singleUses } = attempt
+    const { revision, succeeded } = yield* singleUses.size === 0 ? sending : commitOnce([...singleUses], [], sending)
     if (succeeded) return toResult(attempt, exit.value)
     yield* checkOwnGuards(kv, attempt.guards, deadline)
     yield* turn.afterConflict(attempt, revision)

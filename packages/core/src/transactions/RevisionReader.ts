@@ -100,7 +100,7 @@ export class RevisionReader {
     call: (options: AtRevision & CallOptions) => Effect.Effect<A, ReadError | Compacted>
   ): Effect.Effect<A, ReadError | Compacted> {
     const { deadline } = this
-    const send = () => outsideOfRun(() => call({ atRevision: this.revision, timeout: deadline.timeout() }))
+    const send = () => outsideOfRun(call({ atRevision: this.revision, timeout: deadline.timeout() }))
     return Effect.mapBoth(repeatIfShed(deadline, send), {
       onSuccess: (result) => {
         this.revision ??= result.revision

@@ -8,13 +8,7 @@ import { capture } from "../domain/calls/Capture.ts"
 import { refuse } from "../recipes/Arguments.ts"
 import { capturing } from "../requests/CapturedCalls.ts"
 import { checkBody, refuseOtherBody, refusePromiseBody } from "../requests/FunctionChecks.ts"
-import {
-  captureWithinRun,
-  CurrentRun,
-  findCurrentRun,
-  keepingRunOpen,
-  outsideOfRun
-} from "../requests/slips/FiberCalls.ts"
+import { CurrentRun, findCurrentRun, keepingRunOpen, outsideOfRun } from "../requests/slips/FiberCalls.ts"
 import type { OuterCalls } from "../requests/slips/OuterCalls.ts"
 import { learnStore } from "../requests/StoreIdentity.ts"
 import type { Attempt } from "./Attempt.ts"
@@ -127,11 +121,11 @@ const makeRunner = <Needs>(store: Effect.Effect<DistKv["Service"], never, Needs>
         attempt.hasReturned = true
         return awaitForks(calls)
       })
-    const [captured, site] = [capture(options), captureWithinRun(run)]
-    return Effect.flatMap(Effect.tap(store, learnStore), (kv) => {
-      const origin = { parent: findCurrentRun(), site }
-      return outsideOfRun(() => runWithSlipChecks(kv, withinRun, captured, origin))
-    })
+    const captured = capture(options)
+    return Effect.flatMap(
+      Effect.tap(store, learnStore),
+      (kv) => outsideOfRun(runWithSlipChecks(kv, withinRun, captured, findCurrentRun()))
+    )
   }
   return { run }
 }
@@ -140,4 +134,6 @@ const makeRunner = <Needs>(store: Effect.Effect<DistKv["Service"], never, Needs>
 export const Transaction: TransactionRunner<DistKv> & {
   /** Captures the store, so that the methods of your service do not require `DistKv`. */
   readonly make: Effect.Effect<TransactionRunner, never, DistKv>
-} = { ...makeRunner(DistKv), make: Effect.map(DistKv, (kv) => makeRunner(Effect.succeed(kv))) }
+  /** Lets the function of a transaction write through the store itself. That repeats with each run, and stays. */
+  readonly outside: <A, E, R>(effect: Effect.Effect<A, E, R>) => Effect.Effect<A, E, R>
+} = { ...makeRunner(DistKv), make: Effect.map(DistKv, (kv) => makeRunner(Effect.succeed(kv))), outside: outsideOfRun }

@@ -51,7 +51,7 @@ export interface TransactionCollection<A, In = A, Indexes = unknown> {
 export interface TransactionCalls {
   /** An entry that this transaction has set has the `modRevision` 0. Concurrent calls share one read. */
   readonly get: (key: string) => Effect.Effect<Option.Option<Entry>, ReadError>
-  /** One page of a range. It is guarded against inserts, changes and deletions, as far as the page reaches. */
+  /** A range, or a page of it. It is guarded against inserts, changes and deletions, as far as it reaches. */
   readonly list: (options?: TransactionListOptions) => Effect.Effect<ListResult, ReadError>
   /** Sets the key at the commit. Like `DistKv.set`, it removes a time to live unless an option says otherwise. */
   readonly set: (

@@ -75,7 +75,7 @@ const makers: Record<string, Maker> = {
     const value = valueOf(word)
     const { idempotencyKey, ifRevision, timeout } = optionsOf(rest)
     const effect = Effect.map(
-      set(key, value, { idempotencyKey, ifRevision, timeout }),
+      set(key, value, { idempotencyKey, ...ifRevision !== undefined && { ifRevision }, timeout }),
       ({ revision }) => String(revision)
     )
     return { node, effect, write: { key, value } }

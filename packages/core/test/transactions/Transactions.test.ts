@@ -138,13 +138,13 @@ it.each([["k/199", 1000], ["k/199", 30], ["r/", 1000]])(
       Effect.fnUntraced(function*(tx) {
         yield* Effect.all(Array.from({ length: 200 }, (_, i) => tx.get(`k/${i}`)), { concurrency: "unbounded" })
         yield* tx.list({ prefix: "r/" })
-        yield* DistKv.use((kv) => kv.set(key, ""))
+        yield* Transaction.outside(DistKv.use((kv) => kv.set(key, "")))
         yield* Effect.andThen(Effect.sleep(timeout / 10), tx.set("a", ""))
       }),
       { timeout }
     )
     const { applied, message } = cluster.call("n1", Effect.flip(running))
-    assert.strictEqual(applied, "unknown")
-    assert.match(message, new RegExp(`conflicted.*"${key}" kept changing.*writes without tx remain`))
+    assert.strictEqual(applied, "no")
+    assert.match(message, new RegExp(`conflicted.*"${key}" kept changing`))
   }
 )

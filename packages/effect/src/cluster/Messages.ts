@@ -1,5 +1,6 @@
 /** Effect's `MessageStorage`. */
 import { DistKv, type ListOptions } from "@distkv/core"
+import { withCallsOutside } from "@distkv/core/internal"
 import { Array as Arr, Context, Effect, Option, Predicate, Stream } from "effect"
 import * as MessageStorage from "effect/cluster/MessageStorage"
 import * as Snowflake from "effect/cluster/Snowflake"
@@ -46,7 +47,7 @@ const readReplies = Effect.fnUntraced(function*(
 const requestsFor = Effect.fnUntraced(function*({ keys, kv, note, read }: Records, entity: EntityName, tag: string) {
   const prefix = keys.address(entity)
   // Each workflow asks this at its end, and a single page costs much less than a stream.
-  const page = yield* kv.list({ prefix })
+  const page = yield* kv.list({ prefix, limit: 1000 })
   const all = page.more ? yield* Stream.runCollect(kv.entries({ prefix })) : page.entries
   const entries = all.filter((entry) => textOf(entry) === JSON.stringify(tag))
   for (const entry of entries) note({ revision: entry.modRevision })
@@ -137,8 +138,8 @@ export const makeMessages = Effect.fnUntraced(function*(options: PrefixOption, f
     messageCall(Effect.asVoid(commit(feed.records, fence, batch, inbox.findState)))
   const encoded = encodedOver(feed.records, inbox, messageCall, commitNow)
   const storage = yield* MessageStorage.makeEncoded({
-    ...encoded,
-    saveEnvelope: replaceLargeDeferred(encoded.saveEnvelope)
+    ...withCallsOutside({ ...encoded, saveEnvelope: replaceLargeDeferred(encoded.saveEnvelope) }),
+    withTransaction: encoded.withTransaction
   })
   return Context.add(
     Context.make(SharedFeed, feed),

@@ -1,6 +1,6 @@
 /** Cron jobs that run once for all replicas. */
-import { DistKv, InvalidRequest } from "@distkv/core/internal/contract"
-import { outsideOfRun, refuse } from "@distkv/core/internal/jobs"
+import { describeSchedule, DistKv, InvalidRequest, scheduleCalls } from "@distkv/core/internal/contract"
+import { checkWhenRun, identifyStore, outsideOfRun, refuse, withSlipChecks } from "@distkv/core/internal/jobs"
 import { DateTime, Effect, Layer, type Scope } from "effect"
 import type { Job } from "../JobQueueCalls.ts"
 import { startInGroups } from "../worker/DrainGroup.ts"
@@ -28,8 +28,14 @@ const start = <E, R>(
   }
   const run = toHandler(({ data, ...job }: Job<number>) => handler({ ...job, scheduledAt: DateTime.makeUnsafe(data) }))
   return DistKv.use((kv) =>
-    outsideOfRun(() => startInGroups(kv, startSchedule(kv, terms, run))).pipe(
-      Effect.map(({ close }) => ({ ...makeScheduleControls(kv, terms), close }))
+    Effect.map(
+      checkWhenRun(
+        identifyStore(kv),
+        describeSchedule,
+        name,
+        outsideOfRun(startInGroups(kv, startSchedule(kv, terms, run)))
+      ),
+      ({ close }) => ({ ...withSlipChecks(kv, makeScheduleControls(kv, terms), scheduleCalls), close })
     )
   )
 }

@@ -30,7 +30,7 @@ export const readView = Effect.fnUntraced(function*(
   const { responses: [entry, page, paused, jobs] } = yield* queue.kv.txn({
     then: [
       Op.get(key),
-      Op.list({ prefix: declared }),
+      Op.list({ prefix: declared, limit: 1000 }),
       Op.get(queue.paused),
       Op.list({ prefix: queue.ready, limit: 1, keysOnly: true })
     ]

@@ -1,6 +1,6 @@
 /** Lists the jobs of one state. A page is read at one revision, with a bounded amount of work. */
 import type { Entry, ServiceError } from "@distkv/core/internal/contract"
-import { findPlace, idIn, readyOf } from "@distkv/core/internal/jobs"
+import { findPlace, idIn, maxWholeBytes, readyOf, tooLongToList } from "@distkv/core/internal/jobs"
 import { Array as Arr, Effect } from "effect"
 import type { StoredQueue } from "../Layout.ts"
 import {
@@ -18,6 +18,7 @@ import { readRanges, type ReadyRanges, toRange } from "./ReadyRanges.ts"
 
 interface PageQuery {
   readonly after?: string | undefined
+  /** Infinity for all jobs. */
   readonly limit: number
 }
 
@@ -35,12 +36,15 @@ const keysPerRead = 128
 /** A page ends after so many keys or bytes, including those of the jobs that it passes over. */
 const mostPerPage = { keys: 4096, bytes: 16 * 1024 * 1024 }
 
+const mostOfAll = { jobs: 10_000, keys: Infinity, bytes: maxWholeBytes }
+
 const listFailed = Effect.fnUntraced(function*(
   queue: StoredQueue,
   { after, limit }: PageQuery
 ): Effect.fn.Return<StoredPage, ServiceError> {
   const prefix = toFailedPrefix(queue)
-  const { entries, more } = yield* queue.kv.list({ prefix, after: after && prefix + after, limit, reverse: true })
+  const page = limit === Infinity ? {} : { after: after && prefix + after, limit }
+  const { entries, more } = yield* queue.kv.list({ prefix, ...page, reverse: true })
   const jobs = entries.map((entry) => describeFailed(queue, entry))
   return { jobs, next: more ? entries.at(-1)!.key.slice(prefix.length) : null }
 })
@@ -90,6 +94,18 @@ const loadJobs = Effect.fnUntraced(function*(
   return index.map((entry, at) => ({ key: entry.key, stored: describe(entry, at), bytes: payloads[at]!.value.length }))
 })
 
+/** Reads many at once, which is faster, unless their payloads are too large for that. */
+const loadMany: typeof loadJobs = (queue, state, index, ranges) =>
+  Effect.catchIf(
+    loadJobs(queue, state, index, ranges),
+    (error) => error._tag === "InvalidRequest" && error.tooLarge === true,
+    () =>
+      Effect.map(
+        Effect.forEach(Arr.chunksOf(index, payloadsPerRead), (some) => loadJobs(queue, state, some, ranges)),
+        Arr.flatten
+      )
+  )
+
 const listIndexed = Effect.fnUntraced(function*(
   queue: StoredQueue,
   state: IndexedState,
@@ -101,7 +117,8 @@ const listIndexed = Effect.fnUntraced(function*(
   const ranges = yield* readRanges(queue, last)
   const { atRevision } = ranges
   const jobs: Array<StoredJob> = []
-  const left = { ...mostPerPage }
+  const isWhole = query.limit === Infinity
+  const left = isWhole ? { ...mostOfAll } : { ...mostPerPage, jobs: query.limit }
   const endPage = (): StoredPage => ({ jobs, next: last!.slice(prefix.length) })
   for (const range of state === "waiting" ? ranges.due : state === "delayed" ? ranges.later : [toRange(prefix)]) {
     // A priority is the first digit of its keys. These sort in another order, so a cursor holds only within its own.
@@ -112,9 +129,9 @@ const listIndexed = Effect.fnUntraced(function*(
       const reverse = state === "completed"
       const page = yield* queue.kv.list({ ...range, after, limit: keysPerRead, reverse, atRevision })
       const found = prefix === queue.ready ? yield* dropClaimed(queue, page.entries, atRevision) : page.entries
-      for (const some of Arr.chunksOf(found, payloadsPerRead)) {
-        for (const { bytes, key, stored } of yield* loadJobs(queue, state, some, ranges)) {
-          if (left.bytes <= 0 || (stored !== null && jobs.length === query.limit)) return endPage()
+      for (const some of Arr.chunksOf(found, isWhole ? keysPerRead : payloadsPerRead)) {
+        for (const { bytes, key, stored } of yield* loadMany(queue, state, some, ranges)) {
+          if (left.bytes <= 0 || (stored !== null && jobs.length === left.jobs)) return endPage()
           if (stored !== null) jobs.push(stored)
           left.bytes -= bytes
           last = key
@@ -137,4 +154,8 @@ export const listJobs = (
   state: JobState,
   query: PageQuery
 ): Effect.Effect<StoredPage, ServiceError> =>
-  state === "failed" ? listFailed(queue, query) : listIndexed(queue, state, query)
+  state === "failed" ? listFailed(queue, query) : Effect.filterOrFail(
+    listIndexed(queue, state, query),
+    ({ next }) => next === null || query.limit !== Infinity,
+    tooLongToList
+  )

@@ -1,6 +1,6 @@
 /** Checks the arguments of the calls that look at jobs and manage them. */
 import { capture, InvalidRequest, type ServiceError } from "@distkv/core/internal/contract"
-import { checkOptions, refuse, withSeveralCommits } from "@distkv/core/internal/jobs"
+import { asksForAll, checkOptions, refuse, withSeveralCommits } from "@distkv/core/internal/jobs"
 import { Effect } from "effect"
 import type { StoredQueue } from "../Layout.ts"
 import { checkName, type QueueTerms } from "../Options.ts"
@@ -48,7 +48,7 @@ const list = Effect.fnUntraced(function*(
   if (after !== undefined && (typeof after !== "string" || !cursors[state].test(after))) {
     return yield* refuse("after must be the next of an earlier page")
   }
-  const { jobs, next } = yield* listJobs(queue, state, { after, limit })
+  const { jobs, next } = yield* listJobs(queue, state, { after, limit: asksForAll(options) ? Infinity : limit })
   return { jobs: jobs.map(({ job }) => job), next }
 })
 

@@ -18,9 +18,12 @@ import {
 import {
   awaitPreconditions,
   findPreconditions,
+  findSingleUses,
   invalid,
   rejectPayload,
   runCodec,
+  takeSingleUses,
+  withoutSingleUses,
   writeJson
 } from "@distkv/core/internal/jobs"
 import { Cause, Deferred, Effect, Exit, type Fiber, Latch, Predicate, Random, Result } from "effect"
@@ -202,7 +205,9 @@ export class Attempt<A, R> implements Stopping {
     }
     const onRefusal = (error: Error) => this.fail(error, `the store has refused the job's commit: ${error.message}`)
     const keep = ttl === 0 ? undefined : { ttl, element: element.element, ...describeResult(exit.value) }
-    const commit = ops.length === 0 ? undefined : { ops, onRefusal }
+    const reused = takeSingleUses(findSingleUses(ops))
+    if (reused !== undefined) return onRefusal(reused)
+    const commit = ops.length === 0 ? undefined : { ops: withoutSingleUses(ops), onRefusal }
     const completed = Effect.succeed<Ending>({ _tag: "Completed", element, keep, commit })
     // Within the txn that several jobs share, the wait for an index would hold up all of them.
     const indexes = findPreconditions(ops)

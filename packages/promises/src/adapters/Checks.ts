@@ -3,13 +3,13 @@ import type { DistKv } from "../api/DistKv.ts"
 import { DistKvError } from "../api/DistKvError.ts"
 import type { Duration } from "../api/Keys.ts"
 import { maxPrefixBytes } from "./Keys.ts"
-import { type AdapterStore, deferCalls } from "./Opening.ts"
+import { type AdapterStore, deferCalls, moveOutside } from "./Opening.ts"
 
 export const invalid = (message: string): DistKvError =>
   new DistKvError(message, { code: "InvalidRequest", applied: "no" })
 
-const checkStore = (call: string, kv: unknown): DistKv => {
-  if (typeof (kv as Partial<DistKv> | undefined)?.txn === "function") return kv as DistKv
+const checkStore = (call: string, kv: unknown): AdapterStore => {
+  if (typeof (kv as Partial<DistKv> | undefined)?.outsideTransaction === "function") return moveOutside(kv as DistKv)
   throw invalid(`${call} needs a store as its first argument: the result of open(…) or connect(…)`)
 }
 

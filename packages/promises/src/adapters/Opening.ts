@@ -13,14 +13,14 @@ export type AdapterStore = Pick<DistKv, (typeof promiseCalls | typeof streamCall
 const longestWaitMs = 5000
 
 class Opening {
-  #store: DistKv | undefined
+  #store: AdapterStore | undefined
   #failure: { readonly error: unknown } | undefined
   readonly #waiting = new Set<() => void>()
   /** Work that the store's `close` must wait for, once there is a store. */
   readonly #delays = new Set<Promise<void>>()
   #own: Surroundings = findSurroundings({})
 
-  constructor(call: string, opened: Promise<DistKv>) {
+  constructor(call: string, opened: Promise<AdapterStore>) {
     void opened.then((store) => {
       this.#store = store
       this.#own = findSurroundings(store)
@@ -47,7 +47,7 @@ class Opening {
   }
 
   /** Waiting calls begin in their order, and before any later one. */
-  use<A>(call: (store: DistKv) => A | Promise<A>): Promise<A> {
+  use<A>(call: (store: AdapterStore) => A | Promise<A>): Promise<A> {
     const begin = async (): Promise<A> => {
       if (this.#store === undefined) throw this.#failure?.error
       return await call(this.#store)
@@ -73,8 +73,18 @@ class Opening {
   }
 }
 
+/** A store whose calls belong to no transaction, although a function of one may use the adapter. */
+export const moveOutside = (store: DistKv): AdapterStore => {
+  const forward = (name: keyof AdapterStore) => (...args: ReadonlyArray<unknown>): unknown =>
+    store.outsideTransaction(() => Reflect.apply(store[name], store, args))
+  return Object.fromEntries([
+    ...[...promiseCalls, ...streamCalls].map((name) => [name, forward(name)]),
+    [surroundingsKey, findSurroundings(store)]
+  ]) as AdapterStore
+}
+
 /** A store whose calls wait until it is open. If that fails, they fail with its error. */
-export const deferCalls = (call: string, opened: Promise<DistKv>): AdapterStore => {
+export const deferCalls = (call: string, opened: Promise<AdapterStore>): AdapterStore => {
   const opening = new Opening(call, opened)
   const forward = (name: keyof AdapterStore) => (...args: ReadonlyArray<unknown>): Promise<unknown> =>
     opening.use((store) => Reflect.apply(store[name], store, args))

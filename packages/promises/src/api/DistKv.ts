@@ -139,6 +139,8 @@ export interface DistKv extends AsyncDisposable {
    * other side effects. If it throws, nothing is written. It never runs again after `OutcomeUnknown`.
    */
   readonly transaction: <A>(f: (tx: Transaction) => A | PromiseLike<A>, options?: Keys.CallOptions) => Promise<A>
+  /** Lets the function of a transaction write through the store itself. That repeats with each run, and stays. */
+  readonly outsideTransaction: <A>(f: () => A) => A
   /**
    * Executes one of two branches atomically: `then` if all guards hold, otherwise `else`. See `Guard` and `Op`.
    *

@@ -110,7 +110,7 @@ export type IndexRange<Values, Before extends ReadonlyArray<unknown> = readonly 
 export interface IndexListOptions extends Pick<CollectionEntriesOptions, "reverse" | "onInvalid"> {
   /** The `next` of the previous page. */
   readonly after?: string | undefined
-  /** The maximum number of records. Default and maximum: 1,000. A page of large records ends earlier. */
+  /** The most records of a page, up to 1,000. Without it and `after`, the list has all records, or fails. */
   readonly limit?: number | undefined
   /** Pass false to list by a field that is stored as text and has another order, such as a bigint. Default: true. */
   readonly ordered?: boolean | undefined

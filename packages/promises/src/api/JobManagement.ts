@@ -34,7 +34,7 @@ export interface JobDetails {
 /** Selects a page of the jobs in one state. */
 export interface ListJobsOptions extends Abortable {
   readonly state: JobState
-  /** Default: 100. */
+  /** The most jobs of a page. Without it and `after`, the list has all jobs, or fails. With `after`: 100. */
   readonly limit?: number | undefined
   /** The `next` of the previous page. */
   readonly after?: string | undefined
@@ -77,7 +77,7 @@ export interface FailedJob {
 
 /** Selects a page of failed jobs. */
 export interface FailedJobsOptions extends Abortable {
-  /** Default: 100. */
+  /** The most jobs of a page. Without it and `after`, the list has all jobs, or fails. With `after`: 100. */
   readonly limit?: number | undefined
   /** The `next` of the previous page. */
   readonly after?: string | undefined

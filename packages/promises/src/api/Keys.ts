@@ -128,7 +128,7 @@ export interface AttachOptions {
 /** The options of `set`. */
 export interface SetOptions extends WriteOptions, AttachOptions {
   /** Set the key only if this is its `modRevision`, else fail with `CompareFailed`. 0: the key must not exist. */
-  readonly ifRevision?: number | undefined
+  readonly ifRevision?: number
   /** Return the entry that was replaced. */
   readonly previous?: boolean | undefined
   /** Keep the present value, and change only the lease or time to live. The value of the call must be empty. */
@@ -147,7 +147,7 @@ export interface SetResult {
 /** The options of `delete`. */
 export interface DeleteOptions extends WriteOptions {
   /** Delete the key only if this is its `modRevision`, else fail with `CompareFailed`. */
-  readonly ifRevision?: number | undefined
+  readonly ifRevision?: number
   /** Return the entry that was deleted. */
   readonly previous?: boolean | undefined
 }
@@ -199,7 +199,7 @@ export interface EntriesOptions extends ReadOptions, KeyBounds {
 
 /** The options of `list`. */
 export interface ListOptions extends EntriesOptions {
-  /** The maximum number of entries. Default: 1,000; maximum: 10,000. */
+  /** The most entries of a page, up to 10,000. Without it and `after`, the list has the whole range, or fails. */
   readonly limit?: number | undefined
   /** Return the number of entries in the whole range. */
   readonly count?: boolean | undefined
@@ -217,7 +217,7 @@ export interface Page {
 /** The result of `list`. */
 export interface ListResult extends Page, ReadInfo {}
 
-/** The options of `deleteRange`. */
+/** The options of `deleteRange`. It takes `from` and `to` only together, and not empty. */
 export interface DeleteRangeOptions extends WriteOptions, KeyRange {
   /** Delete at most this many entries, 1 to 10,000, from the first one on. Without it, a larger range is refused. */
   readonly limit?: number | undefined

@@ -36,7 +36,7 @@ export interface TransactionCollection<A, In = A, Indexes = unknown> {
 export interface Transaction {
   /** The entry, or null. One that this transaction has set has the `modRevision` 0. Concurrent calls share one read. */
   readonly get: (key: string) => Promise<Keys.Entry | null>
-  /** One page of a range. It is guarded against inserts, changes and deletions, as far as the page reaches. */
+  /** A range, or a page of it. It is guarded against inserts, changes and deletions, as far as it reaches. */
   readonly list: (options?: TransactionListOptions) => Promise<Keys.ListResult>
   /** Like `DistKv.set`, it removes a time to live unless an option says otherwise. */
   readonly set: (key: string, value: Keys.Value, options?: TransactionSetOptions) => void

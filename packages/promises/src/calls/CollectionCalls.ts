@@ -100,7 +100,7 @@ export const makeCollectionCall = (
     makeCollection(kv, prefix, makeCodec(schema, clockChecks, settings), { ...settings, indexes })
   )
   const { absent, key, op, present } = values
-  return withSlipChecks<Plain.Collection<A, In>>(kv, runner, describeCollection(prefix), {
+  return withSlipChecks<Plain.Collection<A, In>>(kv, describeCollection(prefix), {
     ...toKeyspaceField(findKeyspace(values)),
     prefix,
     key,
@@ -111,7 +111,7 @@ export const makeCollectionCall = (
       (await runner.call("read", options, (rest) => values.getMany(keys, rest))).map(Option.getOrNull),
     index: Record.map(
       values.index as Record<string, AnyIndex<A>>,
-      (index) => withSlipChecks(kv, runner, describeIndexCalls(prefix), toIndex(runner, index))
+      (index) => withSlipChecks(kv, describeIndexCalls(prefix), toIndex(runner, index))
     ),
     set: (key, value, options) => runner.call("write", options, (rest) => values.set(key, value, rest)),
     update: (key, f, options) =>

@@ -6,7 +6,7 @@ import { AsyncResource } from "node:async_hooks"
 import type { FailedAttempt, Job } from "../api/Queue.ts"
 import { type Failure, toError } from "../running/Failures.ts"
 import { JobTracer } from "../tracing/JobTracer.ts"
-import { withinRun } from "./SlipChecks.ts"
+import { outsideOfRun } from "./SlipChecks.ts"
 
 const reasons: Readonly<Record<StopReason, Failure>> = {
   timeout: { _tag: "DeadlineExceeded", message: "the job has taken longer than its timeout", applied: null },
@@ -21,7 +21,7 @@ const reasons: Readonly<Record<StopReason, Failure>> = {
  */
 export const toHandler = <A>(f: (job: Job<A>) => unknown): Handler<A> => {
   // The jobs of a worker are no part of a transaction that has started it.
-  const caller = withinRun(undefined, () => new AsyncResource("distkv"))
+  const caller = outsideOfRun(() => new AsyncResource("distkv"))
   return ({ attempt, commit, data, id }, stopping) =>
     JobTracer.use((trace) =>
       Effect.callback<unknown>((resume) => {
@@ -67,7 +67,7 @@ const isOwnError = (error: unknown): error is DeadlineExceeded | InvalidRequest 
 export const toErrorHandler = (
   f: (error: unknown, attempt: FailedAttempt) => unknown
 ): (error: unknown, attempt: FailedAttempt) => Effect.Effect<unknown> => {
-  const bound = withinRun(undefined, () => AsyncResource.bind(f))
+  const bound = outsideOfRun(() => AsyncResource.bind(f))
   return (error, attempt) =>
     Effect.promise(async () => await bound(isOwnError(error) ? toError(error) : error, attempt))
 }

@@ -1,5 +1,5 @@
 /** The twins of the calls for locks and elections. */
-import type { ElectedLeader, Leadership, Lock } from "@distkv/core/internal/contract"
+import { type ElectedLeader, electionCalls, type Leadership, type Lock } from "@distkv/core/internal/contract"
 import { Effect, Exit, Option, Predicate } from "effect"
 import type { DistKv } from "../api/DistKv.ts"
 import { DistKvError } from "../api/DistKvError.ts"
@@ -14,6 +14,7 @@ import { iterate } from "../running/Streams.ts"
 import type { Task } from "../running/Task.ts"
 import { makeHeld } from "./Held.ts"
 import { type Service, streamWithoutOptions, withoutOptions } from "./Service.ts"
+import { withSlipChecks } from "./SlipChecks.ts"
 
 const describeEnd = (kind: "lock" | "leadership", name: string): DescribeEnd => (event) => ({
   _tag: "LockLost",
@@ -175,6 +176,6 @@ async <A>(
 }
 
 export const makeElectionCalls = (kv: Service, runner: Runner): Pick<DistKv, "election" | "whileLeader"> => ({
-  election: (name, options) => makeElection(kv, runner, name, options),
+  election: (name, options) => withSlipChecks(kv, electionCalls, makeElection(kv, runner, name, options)),
   whileLeader: makeWhileLeader(kv, runner)
 })

@@ -50,7 +50,7 @@ export const makeQueueCall =
     const { calls, source } = third === undefined && isOptions(second)
       ? openQueue<In, A>(kv, name, undefined, second, clockChecks)
       : openQueue(kv, name, second as StandardSchema<In, A> | undefined, third, clockChecks)
-    return withSlipChecks<Queue<A, In>>(kv, runner, describeQueue(name), {
+    return withSlipChecks<Queue<A, In>>(kv, describeQueue(name), {
       name,
       add: (data, options) => runner.call("write", options, (rest) => calls.add(data, rest)),
       pause: (options) => runner.call("write", options, withoutOptions(calls.pause)),

@@ -1,6 +1,5 @@
 /** The twin of `Transaction.run`. */
 import {
-  admitOuterWrites,
   type Attempt,
   AttemptCollection,
   awaitRemedy,
@@ -15,7 +14,6 @@ import {
 import { Effect, Exit, Fiber, identity } from "effect"
 import type { Collection } from "../api/Collection.ts"
 import type { DistKv } from "../api/DistKv.ts"
-import { DistKvError } from "../api/DistKvError.ts"
 import type { IndexListOptions } from "../api/Indexes.ts"
 import type { Transaction, TransactionCollection } from "../api/Transaction.ts"
 import { toEntryOrNull, withEntries } from "../running/Entries.ts"
@@ -127,18 +125,17 @@ const toBody = <A>(
 ): (attempt: Attempt, calls: OuterCalls) => Effect.Effect<A, Failure> => {
   const call = bindToCaller(async (run: Run): Promise<Exit.Exit<A, Failure>> => {
     const { attempt, calls } = run
+    // A function cannot be interrupted, and must not write after its transaction has failed at the deadline.
+    calls.hold()
     // The function starts outside of the fiber, so that an abort from within it finds the call's listener in place.
     await Promise.resolve()
     try {
       const result = await withinRun(calls, () => f(view(run)))
       const refusal = await finish(run, site)
       return refusal === undefined ? Exit.succeed(result) : Exit.fail(refusal)
-    } catch (error) {
-      // The error of a call within the function, such as a read at the deadline, becomes that of the transaction.
-      const isRefusal = error instanceof DistKvError && error.applied === "no"
-      throw isRefusal && calls.hasWritten ? admitOuterWrites(error) : error
     } finally {
       attempt.isOver = true
+      calls.release()
     }
   })
   return (attempt, calls) => {
@@ -167,7 +164,7 @@ export const makeTransactionCall = (kv: Service, runner: Runner): DistKv["transa
   }
   const transaction: DistKv["transaction"] = (f, options) => {
     const parent = findCurrentRun()
-    const site = parent === undefined ? findSite(f) : captureCallSite(transaction)
+    const site = findSite(f)
     return runner.call("write", options, (rest) => {
       if (typeof f !== "function") {
         return Effect.fail(invalid("transaction needs a function; for guards and operations, use txn"))
@@ -176,7 +173,7 @@ export const makeTransactionCall = (kv: Service, runner: Runner): DistKv["transa
       if (Object.prototype.toString.call(f).includes("Generator")) {
         return Effect.fail(invalid("transaction cannot run a generator; give it an async function"))
       }
-      return runWithSlipChecks(kv, toBody(runner, f, site), rest, { parent, site })
+      return runWithSlipChecks(kv, toBody(runner, f, site), rest, parent)
     })
   }
   return transaction

@@ -5,14 +5,14 @@
  * Invariant (I253): a write that follows one of these at once is never left out of a commit; nothing is committed then.
  */
 export class OpenReads {
-  /** For each, the words that name it in a warning. Null if it may belong to another request. */
-  private readonly open = new Map<Promise<unknown>, (() => string) | null>()
+  /** For each, the words that name it in a warning. */
+  private readonly open = new Map<Promise<unknown>, () => string>()
 
   private get isEmpty(): boolean {
     return this.open.size === 0
   }
 
-  add(read: Promise<unknown>, describe: (() => string) | null): void {
+  add(read: Promise<unknown>, describe: () => string): void {
     this.open.set(read, describe)
   }
 
@@ -25,11 +25,11 @@ export class OpenReads {
     // The code behind an answered read may be some microtasks away. This lets it run, without a turn of the event loop.
     if (this.isEmpty) await new Promise((resolve) => process.nextTick(resolve))
     if (this.isEmpty) return null
-    const describe = [...this.open.values()].find((one) => one !== null)
+    const [describe] = this.open.values()
     while (!this.isEmpty) {
       await Promise.allSettled(this.open.keys())
       await new Promise((resolve) => void setImmediate(resolve))
     }
-    return describe?.() ?? null
+    return describe!()
   }
 }

@@ -25,7 +25,7 @@ import { makeElectionCalls, makeLockCalls } from "../calls/LockCalls.ts"
 import { makeMonitoringCalls } from "../calls/MonitoringCalls.ts"
 import { makeQueueCall } from "../calls/QueueCalls.ts"
 import type { Direct, Service } from "../calls/Service.ts"
-import { withSlipChecks } from "../calls/SlipChecks.ts"
+import { outsideOfRun, withSlipChecks } from "../calls/SlipChecks.ts"
 import { makeTransactionCall } from "../calls/TransactionCalls.ts"
 import { closedMeanwhile, type Failure, invalid, toError, unwrap, unwrapClose } from "../running/Failures.ts"
 import { keepAlive, storeClock } from "../running/KeepAlive.ts"
@@ -132,9 +132,9 @@ export const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: 
     // Closing begins after the assignment, because it aborts signals whose listeners may call `close` again.
     unwrapClose(await (closed ??= keepAlive(Promise.resolve().then(() => runner.close(service, timeoutMs)))))
   }
-  return {
-    ...withSlipChecks(kv, runner, storeCalls, makeReads(kv, runner, direct)),
-    ...withSlipChecks(kv, runner, storeCalls, makeWrites(kv, runner, direct)),
+  return withSlipChecks<DistKv>(kv, storeCalls, {
+    ...makeReads(kv, runner, direct),
+    ...makeWrites(kv, runner, direct),
     ...makeLeaseCalls(kv, runner),
     ...makeLockCalls(kv, runner),
     ...makeElectionCalls(kv, runner),
@@ -143,12 +143,13 @@ export const makeTwin = ({ direct, kv, url }: Started, runner: Runner, service: 
     ...makeMonitoringCalls(kv, runner),
     collection: makeCollectionCall(kv, runner),
     transaction: makeTransactionCall(kv, runner),
+    outsideTransaction: outsideOfRun,
     queue: makeQueueCall(kv, runner),
     cron: makeCronCall(kv, runner),
     url,
     close,
     [Symbol.asyncDispose]: () => close()
-  }
+  })
 }
 
 const loadSpans = async (

@@ -20,7 +20,15 @@ interface Call {
 const normal: ReadonlySet<string> = new Set(["ok", "KeyNotFound", "CompareFailed", "LeaseNotFound"])
 
 /** Calls that do nothing in the store, or wait for as long as it lives. */
-const untraced: ReadonlySet<string> = new Set(["stopped", "close", "encode", "decode", "work", "cron"])
+const untraced: ReadonlySet<string> = new Set([
+  "stopped",
+  "close",
+  "encode",
+  "decode",
+  "work",
+  "cron",
+  "outsideTransaction"
+])
 
 /** The members that hold further calls, and the calls that return some. */
 const groups: ReadonlySet<string> = new Set(["leases", "members"])

@@ -34,7 +34,7 @@ const writeAndRead: Use = async (tools, schema) => {
     else: [jobs.op.delete("b"), jobs.op.list({ from: "b", limit: 1 })]
   }))
   await see(jobs.decode((await kv.get(jobs.key("a")))!))
-  await see(jobs.delete("c", { ...draw.options(), ifRevision: draw.random.pick([undefined, 0]) }))
+  await see(jobs.delete("c", { ...draw.options(), ...draw.random.pick([{}, { ifRevision: 0 }]) }))
   const { revision } = await kv.set(jobs.key("a"), "{}")
   const errors: Array<DecodeFailed> = []
   const range = { ...draw.options(), reverse: draw.flag(), onInvalid: (error: DecodeFailed) => errors.push(error) }

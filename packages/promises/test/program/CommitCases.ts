@@ -64,11 +64,7 @@ const keyCases: CommitCases = {
       tx.set("k/b", (await tx.get("k/a"))!.value)
       tx.add(await kv.queue("mails").ops(1))
     })
-  ),
-  "kv.transaction, with a write without tx": {
-    cleansUp: true,
-    prepare: withKeys((kv) => kv.transaction(async (tx) => tx.set("k/b", String((await kv.increment("k/a")).value))))
-  }
+  )
 }
 
 const holding = (prepare: Prepare): CommitCase => ({ prepare, persists: true })
@@ -131,7 +127,10 @@ const liveCalls = ["kv.live()", "kv.liveMap()", "kv.collection().live()", "kv.co
 const withoutCase: Readonly<Record<string, ReadonlyArray<string>>> = {
   "they commit nothing": [
     ...within("kv", "get getMany list entries watch live liveMap snapshot status metrics awaitReady stopped"),
-    ...within("kv", "collection queue election advanceTime leases.get leases.list leases.keepAlive members.list"),
+    ...within(
+      "kv",
+      "collection queue election outsideTransaction advanceTime leases.get leases.list leases.keepAlive members.list"
+    ),
     ...within("kv.collection()", "get getEntry getMany list entries watch live liveMap key decode encode"),
     ...within("kv.collection().index", "byMail.get byMail.list byDay.list"),
     ...within("kv.collection()", "absent present unchanged op.get op.list op.set op.delete"),

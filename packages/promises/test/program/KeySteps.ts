@@ -6,7 +6,7 @@ const comparisons = ["=", "!=", "<", ">"] as const
 
 const write = async ({ draw, kv, see }: Tools): Promise<void> => {
   const { pick } = draw.random
-  const choose = () => ({ ...draw.options(), previous: draw.flag(), ifRevision: pick([undefined, undefined, 0]) })
+  const choose = () => ({ ...draw.options(), previous: draw.flag(), ...pick([{}, {}, { ifRevision: 0 }]) })
   const set = () => {
     const attached = pick([{}, {}, { ttl: "1h" }, { keepLease: true }, { lease: 404 }] as const)
     return kv.set(draw.key(), draw.value(), { ...choose(), ...attached })

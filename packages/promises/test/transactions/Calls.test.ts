@@ -24,7 +24,7 @@ it.each<[string, number, (tx: Transaction) => Promise<unknown>, (kv: DistKv) => 
   let runs = 0
   await kv.transaction(async (tx) => {
     await read(tx)
-    if (++runs === 1) await disturb(kv)
+    if (++runs === 1) await kv.outsideTransaction(() => disturb(kv))
     tx.set("runs", String(runs))
   })
   assert.deepInclude(await kv.get("runs"), { version: 1, value: new TextEncoder().encode(String(expected)) })
@@ -33,7 +33,9 @@ it.each<[string, number, (tx: Transaction) => Promise<unknown>, (kv: DistKv) => 
 it("a compaction runs the function again, even if it catches the error", async () => {
   const kv = await openForTest()
   const seen = await kv.transaction(async (tx) => {
-    if (await tx.get("a") === null) await kv.compact((await kv.setMany([["a", "1"], ["b", "1"]])).revision)
+    if (await tx.get("a") === null) {
+      await kv.compact((await kv.outsideTransaction(() => kv.setMany([["a", "1"], ["b", "1"]]))).revision)
+    }
     return await tx.get("b").then((entry) => entry?.text(), () => "caught")
   })
   assert.strictEqual(seen, "1")
@@ -89,7 +91,7 @@ it("a transaction adds a job once while a lock is held, and fails without anothe
     runs++
     tx.guard(lock.guard)
     tx.add(await mails.ops("hello"))
-    if (await tx.get("a") === null) await kv.set("a", "1")
+    if (await tx.get("a") === null) await kv.outsideTransaction(() => kv.set("a", "1"))
   }
   await kv.transaction(addMail)
   await lock.release()

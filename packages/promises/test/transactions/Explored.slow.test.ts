@@ -79,19 +79,23 @@ it("with Effect", async () => {
   assert.isEmpty(report.warnings)
 }, 900_000)
 
-it("a write without tx is in the report and in the story (I252)", async () => {
+it("a write without tx is refused, and an open read is in the report and in the story (I252)", async () => {
   const few = { ...options, runs: 2, faults: [] }
+  const slip = (kv: DistKv, n: number) => kv.transaction(() => kv.set(`paid/${n}`, ""))
+  const pay = (kv: Store["Service"], n: number) => Transaction.run(() => kv.set(`paid/${n}`, ""))
+  const refusal = /a transaction writes "paid/
+  await expect(explore(() => ({ service: (kv: DistKv) => kv, actions: { slip } }), { ...few, reportDir: false }))
+    .rejects.toThrow(refusal)
+  await expect(
+    exploreEffects(() => ({ service: Effect.service(Store), actions: { pay } }), { ...few, reportDir: false })
+  )
+    .rejects.toThrow(refusal)
   const test = {
     service: (kv: DistKv) => kv,
-    actions: { pay: (kv: DistKv, n: number) => kv.transaction(() => kv.set(`paid/${n}`, "")) }
+    actions: { pay: (kv: DistKv, n: number) => kv.transaction((tx) => void tx.get(`paid/${n}`)) }
   }
-  const pay = (kv: Store["Service"], n: number) => Transaction.run(() => kv.set(`paid/${n}`, ""))
-  const reports = [
-    await explore(() => test, few),
-    await exploreEffects(() => ({ service: Effect.service(Store), actions: { pay } }), few)
-  ]
-  for (const { warnings } of reports) expect(warnings).toEqual([expect.stringMatching(/writes "paid.*Explored\.slow/)])
+  expect((await explore(() => test, few)).warnings).toEqual([expect.stringMatching(/read of "paid.*Explored\.slow/)])
   const steps = [{ at: 0, node: "n1", call: "pay", n: 1 }] as const
   await expect(explore(() => ({ ...test, verify: () => false }), { seed: 1, steps, reportDir: false }))
-    .rejects.toThrow(/n1 +# warning: a transaction writes "paid\/1"/)
+    .rejects.toThrow(/n1 +# warning: a transaction returns while its read of "paid\/1"/)
 }, 900_000)

@@ -27,7 +27,7 @@ forEachKind((store) => {
     const kv = store()
     const count = (limit: number) => async (tx: Transaction): Promise<number> => {
       const entries = await countPages(tx, "r/", limit)
-      if (entries === 5000) await kv.delete("r/102500")
+      if (entries === 5000) await kv.outsideTransaction(() => kv.delete("r/102500"))
       tx.set("count", String(entries))
       return entries
     }

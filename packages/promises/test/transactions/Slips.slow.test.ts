@@ -2,6 +2,7 @@
 import { Array as Arr } from "effect"
 import { runInThisContext } from "node:vm"
 import { assert, beforeEach, it } from "vitest"
+import { keyvStore } from "../../src/adapters/index.ts"
 import { Op, type Transaction } from "../../src/index.ts"
 import { forEachKind } from "../Kinds.ts"
 import { openForTest, rejection } from "../Stores.ts"
@@ -26,71 +27,83 @@ beforeEach(() => void warnings.splice(0))
 forEachKind((store) => {
   const run = <A>(f: (tx: Transaction) => A | Promise<A>): Promise<A> => store().transaction(f, patiently)
 
-  it("a write without tx is executed, with one warning for its line", async () => {
+  // fails-with: tx-commits-after-a-caught-refusal
+  it("a write without tx is refused, and nothing is committed even if the function catches that", async () => {
     const kv = store()
     const [numbers, mails] = [kv.collection<number>("w/"), kv.queue("mails")]
-    for (const round of [1, 2]) {
-      await run(async () => {
-        await kv.set(`w/a${round}`, "1")
-        await kv.setMany([["w/b", "1"]])
-        await kv.txn({ then: [Op.get("w/a"), Op.set("w/c", "1")] })
-        await kv.increment("w/d")
-        await kv.modify("w/e", () => [null, { value: "1" }])
-        await numbers.set("f", 1)
-        await numbers.update("g", (n) => n + 1, { initial: 0 })
-        await kv.delete("w/h")
-        await kv.deleteRange({ prefix: "w/i" })
-        await mails.cancel("absent")
-        await mails.add("hello")
-        await kv.transaction((inner) => inner.set("w/j", "1"))
-      })
+    await using schedule = kv.cron("yearly", "0 0 1 1 *", () => undefined)
+    const { id } = await kv.leases.grant({ ttl: "1h" })
+    const slips: ReadonlyArray<readonly [RegExp, () => unknown]> = [
+      [/writes "w\/a".*Use tx.*outsideTransaction/, () => kv.set("w/a", "1")],
+      [/writes "w\/b"/, () => kv.setMany([["w/b", "1"]])],
+      [/writes "w\/c"/, () => kv.txn({ then: [Op.get("w/a"), Op.set("w/c", "1")] })],
+      [/writes "w\/d"/, () => kv.increment("w/d")],
+      [/writes "w\/e"/, () => kv.modify("w/e", () => [null, { value: "1" }])],
+      [/writes "w\/f"/, () => numbers.set("f", 1)],
+      [/writes "w\/g"/, () => numbers.update("g", (n) => n + 1, { initial: 0 })],
+      [/writes "w\/h"/, () => kv.delete("w/h")],
+      [/writes "w\/i/, () => kv.deleteRange({ prefix: "w/i" })],
+      [/writes "w\/j"/, () => kv.withLock("w", () => kv.set("w/j", "1"))],
+      [/changes the queue "mails"/, () => mails.cancel("absent")],
+      [/"mails".*tx\.add/, () => mails.add("hello")],
+      [/another transaction.*Pass tx/, () => kv.transaction((inner) => inner.set("w/k", "1"))],
+      [/grants a lease/, () => kv.lease({ ttl: "1h" })],
+      [/grants a lease/, () => kv.leases.grant({ ttl: "1h" })],
+      [/revokes a lease/, () => kv.leases.revoke(id)],
+      [/takes a lock/, () => kv.lock("w")],
+      [/takes a lock/, () => kv.tryLock("w")],
+      [/campaigns/, () => kv.election("w").campaign("me")],
+      [/campaigns/, () => kv.whileLeader("w", () => undefined)],
+      [/declares a schedule/, () => kv.cron("w", "0 0 1 1 *", () => undefined)],
+      [/changes a schedule/, () => schedule.runNow()]
+    ]
+    for (const [pattern, slip] of slips) {
+      const awaiting = run(async (tx) => void tx.set("w/own", String(await slip())))
+      const catching = run(async (tx) => void tx.set("w/own", String(await Promise.resolve().then(slip).catch(String))))
+      for (
+        const { applied, message } of await Promise.all(
+          [awaiting, catching].map((one) => rejection("InvalidRequest", one))
+        )
+      ) {
+        assert.match(message, pattern)
+        assert.strictEqual(applied, "no")
+      }
     }
-    const writes = Array.from("abcdefghi", (name) => new RegExp(`writes "w/${name}.*repeats.*Use tx`))
-    expectWarnings(
-      ...writes,
-      /changes the queue "mails"/,
-      /"mails".*tx\.add/,
-      /another transaction, for "w\/j".*Pass tx/
-    )
-    assert.deepStrictEqual([(await numbers.list()).entries.length, (await mails.counts()).waiting], [9, 2])
+    await rejection("InvalidRequest", run(() => void kv.set("w/unawaited", "1")))
+    assert.deepStrictEqual([(await numbers.list()).entries, (await mails.counts()).waiting], [[], 0])
+    await kv.leases.revoke(id)
   })
 
-  it("after such a write, an error does not say that nothing was changed", async () => {
-    const overfill = (tx: Transaction): void => Arr.range(0, 1000).forEach((i) => tx.delete(`e/${i}`))
-    assert.include((await rejection("InvalidRequest", run(overfill))).message, "nothing was changed")
-    const { message } = await rejection("InvalidRequest", run(async (tx) => await store().set("e", "") && overfill(tx)))
-    assert.match(message, /^(?!.*nothing).*1001 keys.*writes without tx remain/)
+  // fails-with: tx-writes-after-its-deadline
+  it("a function that outlasts its transaction cannot write either", async () => {
+    const [failed, written] = [Promise.withResolvers(), Promise.withResolvers()]
+    const late = store().transaction(async () => {
+      await failed.promise
+      written.resolve(store().set("l/late", "1"))
+      await written.promise
+    }, { timeout: "1s" })
+    failed.resolve(await rejection("DeadlineExceeded", late))
+    await rejection("InvalidRequest", written.promise)
   })
 
-  it.each<[Parameters<typeof rejection>[0], (tx: Transaction) => unknown]>([
-    ["CompareFailed", (tx) => tx.set("a/k", "", { ifRevision: 1 })],
-    ["LeaseNotFound", (tx) => tx.set("a/k", "", { lease: 7 })],
-    ["InvalidRequest", (tx) => tx.get("")]
-  ])("nor does %s promise a safe retry, even if that write was in an earlier run", async (code, fail) => {
-    const plain = await rejection(code, run(fail))
-    const slipped = await rejection(
-      code,
-      run(async (tx) => {
-        if (await tx.get(`a/${code}`) !== null) return await fail(tx)
-        await store().set(`a/${code}`, "")
-        return tx.set("a/k", "")
-      })
-    )
-    assert.deepStrictEqual([plain.applied, slipped.applied], ["no", "unknown"])
-    assert.deepStrictEqual([slipped.message, Object.keys(slipped)], [plain.message, Object.keys(plain)])
-  })
-
-  it("a key that is read only without tx, and written through it, gets a warning", async () => {
+  // fails-with: tx-commits-an-unguarded-read
+  it("a key that is read only without tx is not written through it", async () => {
     const kv = store()
-    await run(async (tx) => {
-      await kv.get("r/a")
-      await kv.collection("r/").list({ prefix: "b" })
-      await kv.getMany(["r/read", "r/guarded", "r/unwritten"])
-      await tx.get("r/read")
-      tx.set("r/guarded", "1", { ifRevision: 0 })
-      for (const key of ["r/a", "r/b1", "r/read", "r/unread"]) tx.set(key, "1")
-    })
-    expectWarnings(/reads "r\/a".*lose an update/, /reads "r\/b1"/)
+    const write = (key: string): Promise<void> =>
+      run(async (tx) => {
+        await kv.getMany(["r/a", "r/read", "r/guarded", "r/unwritten"])
+        for (let n = 0; n < 20; n++) await kv.collection("r/").list({ prefix: `b${n}/` })
+        await kv.outsideTransaction(() => kv.get("r/outside"))
+        await tx.get("r/read")
+        tx.set("r/guarded", "1", { ifRevision: 0 })
+        for (const one of [key, "r/read", "r/unread"]) tx.set(one, "1")
+      })
+    for (const key of ["r/a", "r/b19/c"]) {
+      assert.include((await rejection("InvalidRequest", write(key))).message, `reads "${key}" without tx`)
+    }
+    assert.isEmpty((await kv.list({ prefix: "r/" })).entries)
+    await write("r/outside")
+    assert.lengthOf((await kv.list({ prefix: "r/" })).entries, 4)
   })
 
   it("a write behind reads that were not awaited commits nothing", async () => {
@@ -146,14 +159,17 @@ forEachKind((store) => {
     await rejection("CompareFailed", run((tx) => tx.set("k/unread", "1", { keepLease: true })))
   })
 
-  it("other requests, other stores, workers, locks and later calls cause no warning", async () => {
+  it("other requests, other stores, workers, locks, adapters and later calls are not refused", async () => {
     const [kv, other] = [store(), await openForTest({ memory: true, log })]
     const [begun, worked, ended] = [Promise.withResolvers(), Promise.withResolvers(), Promise.withResolvers()]
+    const cache = keyvStore({ ...kv })
     const request = begun.promise.then(() => kv.queue("quiet").add("job"))
     const { later } = await run(async (tx) => {
       begun.resolve(await other.get("q/a"))
       await other.transaction((inner) => inner.set("q/a", "1"))
       await using _ = kv.queue("quiet").work(async () => worked.resolve(await kv.set("q/job", "1")))
+      await kv.outsideTransaction(() => kv.set("q/audit", "1"))
+      await cache.set("a", await cache.get<string>("a") ?? "1")
       await Promise.all([request, worked.promise, other.set("q/b", "1"), kv.withLock("q", () => tx.set("q/a", "1"))])
       return { later: ended.promise.then(() => kv.set("q/later", "1")) }
     })
@@ -165,7 +181,7 @@ forEachKind((store) => {
   })
 }, { log })
 
-it("1,000 correct transactions beside other calls, a worker and a lock cause no warning", async () => {
+it("1,000 correct transactions beside other calls, a worker and a lock are not refused", async () => {
   const kv = await openForTest({ memory: true, log })
   const [counts, mails] = [kv.collection<number>("n/"), kv.queue("mails")]
   await using _ = mails.work(() => kv.increment("sent"))
@@ -188,15 +204,17 @@ it("1,000 correct transactions beside other calls, a worker and a lock cause no 
 
 it("a store with a tracer names the caller's line too", async () => {
   const kv = await openForTest({ memory: true, log, tracer: (await import("@opentelemetry/api")).trace.getTracer("t") })
-  await kv.transaction(() => kv.collection("t/").set("a", 1))
-  expectWarnings(/writes "t\/a"/)
+  await kv.transaction((tx) => void tx.get("t/a"))
+  await rejection("InvalidRequest", kv.transaction(() => kv.collection("t/").set("a", 1)))
+  await kv.transaction(() => kv.outsideTransaction(() => kv.set("t/a", "1")))
+  expectWarnings(/read of "t\/a"/)
 })
 
 it("a store warns of 100 places at most", async () => {
   const kv = await openForTest({ memory: true, log })
   for (let line = 0; line < 110; line++) {
-    const write = runInThisContext('(kv) => kv.set("k", "1")', { filename: "places.js", lineOffset: line })
-    await kv.transaction(() => write(kv), patiently)
+    const code = `(kv) => kv.transaction((tx) => void tx.get("${line}"), { timeout: "60s" })`
+    await runInThisContext(code, { filename: "places.js", lineOffset: line })(kv)
   }
   assert.deepStrictEqual(warnings.map((warning) => Number(/places\.js:(\d+)/.exec(warning)?.[1])), Arr.range(1, 100))
 })

@@ -67,13 +67,14 @@ describe.each(cases)("%s, with %s for each request", (store, wrapper) => {
       assert.notInclude(commits, 0)
     }))
 
-  it("a transaction does not promise a safe retry after a write without tx", () =>
+  it("a write without tx is refused", () =>
     run(function*() {
       const kv = yield* DistKv
       for (const write of [Effect.asVoid(kv.set("a", "")), Effect.asVoid(request(Counter.increment("b")))]) {
-        const slip = Transaction.run((tx) => Effect.andThen(write, tx.set("c", "", { ifRevision: 1 })), patiently)
-        assert.include(yield* Effect.flip(request(slip)), { _tag: "CompareFailed", applied: "unknown" })
+        const slip = Transaction.run((tx) => Effect.andThen(write, tx.set("c", "")), patiently)
+        assert.include(yield* Effect.flip(request(slip)), { _tag: "InvalidRequest", applied: "no" })
       }
+      assert.isEmpty((yield* kv.list()).entries)
     }))
 
   it("jobs of the same millisecond keep their order", () =>

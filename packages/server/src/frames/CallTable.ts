@@ -9,7 +9,16 @@ import {
   type StreamRequest
 } from "@distkv/client/internal"
 import { type AccessRole, type CallOptions, InvalidRequest, type ServiceError } from "@distkv/core"
-import { type Backend, type Cancel, type Done, inFiber, Requests, type Run } from "@distkv/core/internal"
+import {
+  askForPage,
+  askForPages,
+  type Backend,
+  type Cancel,
+  type Done,
+  inFiber,
+  Requests,
+  type Run
+} from "@distkv/core/internal"
 import { Effect } from "effect"
 import type { Resource } from "../access/admission/Limits.ts"
 import { type Action, actions, audit, auditDeleteRange, auditTxn } from "../access/Audit.ts"
@@ -110,10 +119,10 @@ const rows: { readonly [Name in RequestName]: Row<Name> } = {
     operation: "txn",
     isRead: ([txn]) => onlyReads(txn),
     start: ({ audited, backend, run }, args, options, done) =>
-      backend.txn(args[0], options, auditTxn(audited, run, args[0], done))
+      backend.txn(askForPages(args[0]), options, auditTxn(audited, run, args[0], done))
   },
   getMany: { ...read, operation: "get", start: forked(({ kv }, [keys], options) => kv.getMany(keys, options)) },
-  list: { ...otherRead, operation: "list", start: forked(({ kv }, _, options) => kv.list(options)) },
+  list: { ...otherRead, operation: "list", start: forked(({ kv }, _, options) => kv.list(askForPage(options))) },
   setMany: {
     ...write,
     operation: "set_many",

@@ -1,7 +1,7 @@
 /** Serves channels of the node's own program: a port to another thread, or the local socket. */
 import type { Channel } from "@distkv/client/internal"
 import type { DistKv } from "@distkv/core"
-import { backendFor, passingOrder, type Run, Spans } from "@distkv/core/internal"
+import { backendFor, type Run, servingOthers, Spans } from "@distkv/core/internal"
 import { Effect, type Scope } from "effect"
 import { Account } from "../access/admission/Account.ts"
 import { makePools, type Pools } from "../access/admission/Limits.ts"
@@ -40,7 +40,7 @@ export const serveTrusted = (kv: DistKv["Service"], channel: Channel): Effect.Ef
   Effect.map(acceptTrusted(kv), (accept) => accept(channel))
 
 const start = Effect.fnUntraced(function*(kv: DistKv["Service"], spans: Spans | null) {
-  const run: Run = Effect.runForkWith(yield* passingOrder(Effect.context()))
+  const run: Run = Effect.runForkWith(yield* servingOthers(Effect.context()))
   const backend = backendFor(kv, run)
   const gate = { isInDoubt: () => false, catchUp: () => Effect.void }
   const server = new FrameServer({ backend, gate, run, limits, metrics: null, spans, isTrusted: true })

@@ -238,7 +238,7 @@ const request = (
         kv.set(input.key, input.value, {
           timeout,
           previous: input.previous,
-          ifRevision: input.ifRevision ?? undefined,
+          ...input.ifRevision !== null && { ifRevision: input.ifRevision },
           idempotencyKey
         }),
         ({ created, previous, revision }): CallOutput => ({
@@ -252,7 +252,7 @@ const request = (
       return Effect.map(
         kv.delete(input.key, {
           timeout,
-          ifRevision: input.ifRevision ?? undefined,
+          ...input.ifRevision !== null && { ifRevision: input.ifRevision },
           previous: input.previous,
           idempotencyKey
         }),

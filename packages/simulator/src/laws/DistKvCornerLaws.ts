@@ -48,7 +48,7 @@ export const distKvCornerLaws: ReadonlyArray<DistKvLaw> = [
     Effect.gen(function*() {
       const sets = yield* kv.txn({ then: ["z", "x", "y"].map((key) => Op.set(key, "")) })
       yield* expectEqual("sets", yield* eventsAt(kv, sets), ["Put z", "Put x", "Put y"])
-      const mixed = yield* kv.txn({ then: [Op.delete("y"), Op.deleteRange({ from: "x" }), Op.set("a", "")] })
+      const mixed = yield* kv.txn({ then: [Op.delete("y"), Op.deleteRange({ from: "x", to: "~" }), Op.set("a", "")] })
       yield* expectEqual("the responses", mixed.responses, [{ deleted: true }, { deleted: 2 }, { created: true }])
       yield* expectEqual("deletes", yield* eventsAt(kv, mixed), ["Delete y", "Delete x", "Delete z", "Put a"])
     })),

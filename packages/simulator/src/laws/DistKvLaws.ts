@@ -118,7 +118,8 @@ const rangeLaws: ReadonlyArray<DistKvLaw> = [
       yield* kv.setMany(["a", "b/1", "b/2", "c"].map((key) => [key, ""] as const))
       yield* expectEqual("a prefix", yield* kv.deleteRange({ prefix: "b/" }), { revision: start + 2, deleted: 2 })
       yield* expectEqual("again", yield* kv.deleteRange({ prefix: "b/" }), { revision: start + 2, deleted: 0 })
-      yield* expectEqual("a part", yield* kv.deleteRange({ from: "c" }), { revision: start + 3, deleted: 1 })
+      const part = yield* kv.deleteRange({ from: "c", to: "d" })
+      yield* expectEqual("a part", part, { revision: start + 3, deleted: 1 })
       yield* expectEqual("all", yield* kv.deleteRange({ all: true }), { revision: start + 4, deleted: 1 })
     })),
   law(

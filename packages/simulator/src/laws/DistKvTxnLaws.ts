@@ -101,8 +101,8 @@ const operationLaws: ReadonlyArray<DistKvLaw> = [
           Op.set("k11", "x"),
           Op.list({ from: "k", count: true, limit: 2 }),
           Op.list({ from: "k", reverse: true, keysOnly: true }),
-          Op.deleteRange({ from: "k4" }),
-          Op.deleteRange({ from: "k3" }),
+          Op.deleteRange({ from: "k4", to: "~" }),
+          Op.deleteRange({ from: "k3", to: "~" }),
           Op.list({ after: "k1" })
         ]
       })
@@ -152,7 +152,9 @@ const operationLaws: ReadonlyArray<DistKvLaw> = [
         start + 1,
         [{ deleted: false }, { deleted: 0 }]
       ])
-      const busy = yield* kv.txn({ then: [Op.set("c", "1"), Op.deleteRange({ to: "c", limit: 1 }), Op.set("d", "1")] })
+      const busy = yield* kv.txn({
+        then: [Op.set("c", "1"), Op.deleteRange({ from: "a", to: "c", limit: 1 }), Op.set("d", "1")]
+      })
       yield* expectEqual("three changes", busy, {
         succeeded: true,
         revision: start + 2,

@@ -51,7 +51,7 @@ const limitLaws: ReadonlyArray<DistKvLaw> = [
       }
       const refused: Readonly<Record<string, Ops>> = {
         "10,240 deleted": [Op.deleteRange({ prefix: "k/" })],
-        "10,240 deleted in two ranges": [Op.deleteRange({ prefix: "k/0" }), Op.deleteRange({ from: "k/1" })],
+        "10,240 deleted in two ranges": [Op.deleteRange({ prefix: "k/0" }), Op.deleteRange({ from: "k/1", to: "l" })],
         "10,240 counted": [Op.set("a", ""), Op.list({ limit: 1, count: true })],
         "10,240 counted without a write": [Op.list({ limit: 1, count: true })],
         "10,001 read and deleted": [Op.list({ limit: 9999 }), Op.delete("k/00/0"), Op.delete("k/00/1")]

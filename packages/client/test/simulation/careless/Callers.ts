@@ -119,7 +119,7 @@ export class Callers {
   #set({ ifRevision, key, timeoutMs: timeout }: NotedCall, value: string): Answer {
     // No lease has this id, so the error's `applied` is null.
     const lease = this.#site.random.chance(0.03) ? 1 : undefined
-    return Effect.map(this.#kv.set(key, value, { ifRevision: ifRevision ?? undefined, lease, timeout }), toSet)
+    return Effect.map(this.#kv.set(key, value, { ...ifRevision !== null && { ifRevision }, lease, timeout }), toSet)
   }
 
   /** Only a second execution can take the `else` branch. A compaction may take the past that the txn reads. */

@@ -158,7 +158,7 @@ export class Declaration {
       if (this.isRunning) return Effect.void
       this.isRunning = true
       const run = Effect.flatMap(Effect.exit(this.follow(source)), (exit) => this.end(source, exit, began))
-      const detached = Effect.withTracerEnabled(outsideOfRun(() => Effect.interruptible(run)), false)
+      const detached = Effect.withTracerEnabled(outsideOfRun(Effect.interruptible(run)), false)
       return Effect.asVoid(Effect.forkDetach(detached))
     }))
   }

@@ -124,7 +124,7 @@ export type IndexRange<Values, Before extends ReadonlyArray<unknown> = readonly 
 export interface IndexListOptions extends Pick<CollectionEntriesOptions, "reverse" | "onInvalid"> {
   /** The `next` of the previous page. */
   readonly after?: string | undefined
-  /** The maximum number of records. Default and maximum: 1,000. A page of large records ends earlier. */
+  /** The most records of a page, up to 1,000. Without it and `after`, the list has all records, or fails. */
   readonly limit?: number | undefined
   /** Pass false to list by a field that is stored as text and has another order, such as a bigint. Default: true. */
   readonly ordered?: boolean | undefined
@@ -132,7 +132,7 @@ export interface IndexListOptions extends Pick<CollectionEntriesOptions, "revers
 
 /** An index of a collection. Lookups wait within their timeout until it is ready. */
 export interface CollectionIndex<A, Values> {
-  /** One page of records, in the order of their values and then of their keys. `count` counts the whole range. */
+  /** The records or a page of them, in the order of their values and then of their keys. `count` counts all. */
   readonly list: <At extends number | undefined = undefined>(
     options?: IndexRange<Values> & IndexListOptions & ReadOptions & AtRevision<At> & {
       readonly count?: boolean | undefined

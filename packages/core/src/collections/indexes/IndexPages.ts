@@ -11,7 +11,8 @@ import { describeIndex, type IndexSpec } from "../../domain/indexes/Definition.t
 import { decodeExactly, findRecordStart } from "../../domain/indexes/IndexKeys.ts"
 import { findReadyId, toCopyKey, toEntryBase } from "../../domain/indexes/Layout.ts"
 import type { Revision } from "../../domain/Position.ts"
-import { type EntryRange, type IndexQuery, toCursor, toEntryRange } from "./IndexQuery.ts"
+import { readRest } from "../../requests/lists/WholeList.ts"
+import { type EntryRange, type IndexQuery, maxPage, toCursor, toEntryRange } from "./IndexQuery.ts"
 
 type Read<A> = Effect.Effect<A, ReadError | Compacted>
 
@@ -77,6 +78,28 @@ export const readPage = Effect.fnUntraced(function*(
   const positions = entries.map((_, place) => page.entries[place]!.key.slice(base.length))
   return { ...page, entries, positions, more, ...more && { next: toCursor(spec, positions.at(-1)!) } }
 })
+
+/** Follows the pages of a query for all records. `read` gets the revision of the first page for the others. */
+export const readAllPages = (
+  query: IndexQuery,
+  read: (query: IndexQuery, atRevision?: Revision) => Read<RecordPage>
+): Read<RecordPage> => {
+  if (query.limit !== Infinity) return read(query)
+  const readNext = ({ positions, revision }: RecordPage): Read<RecordPage> =>
+    read({ ...query, after: positions.at(-1)!, limit: maxPage }, revision)
+  return Effect.flatMap(
+    read({ ...query, limit: maxPage }),
+    ({ next: _, ...first }) =>
+      !first.more ?
+        Effect.succeed(first) :
+        Effect.map(readRest<RecordPage, ReadError | Compacted>(first, readNext), (pages) => ({
+          ...first,
+          entries: pages.flatMap(({ entries }) => entries),
+          positions: pages.flatMap(({ positions }) => positions),
+          more: false
+        }))
+  )
+}
 
 /** Fails if the page of a `get` has several records. */
 export const refuseDuplicates = (

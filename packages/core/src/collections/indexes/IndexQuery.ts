@@ -9,6 +9,7 @@ import { decodeExactly, encodeValue, type IndexValue, isIndexValue } from "../..
 import { toCopyKey } from "../../domain/indexes/Layout.ts"
 import { keysWith } from "../../domain/KeyInterval.ts"
 import { type Checked, invalid } from "../../requests/Checks.ts"
+import { asksForAll } from "../../requests/lists/WholeList.ts"
 import { spellBound, spellValue, Time, toTime } from "./Times.ts"
 
 /** The options of `list` that select records. Callers without types may pass anything. */
@@ -41,6 +42,7 @@ export interface Lookup {
   readonly from?: Sought | undefined
   readonly to?: Sought | undefined
   readonly after: string | null
+  /** Infinity for all records. */
   readonly limit: number
   readonly reverse: boolean | undefined
   readonly isOrdered: boolean
@@ -56,7 +58,7 @@ export interface IndexQuery {
   readonly reverse: boolean | undefined
 }
 
-const maxPage = maxWideTxnOperations
+export const maxPage: number = maxWideTxnOperations
 
 /** An object stands for its JSON. */
 const checkSought = (name: string, given: unknown): Checked<Sought> => {
@@ -112,7 +114,8 @@ export const checkQuery = (spec: IndexSpec, given: GivenQuery): Checked<Lookup> 
   const to = given.to === undefined ? undefined : checkSought("to", given.to)
   if (to instanceof InvalidRequest) return to
   const after = readCursor(spec, given.after)
-  return after instanceof InvalidRequest ? after : { prefix, from, to, after, limit, reverse, isOrdered: ordered }
+  if (after instanceof InvalidRequest) return after
+  return { prefix, from, to, after, limit: asksForAll(given) ? Infinity : limit, reverse, isOrdered: ordered }
 }
 
 /** A `get` reads a few records, so that its error can name those that share the values. */

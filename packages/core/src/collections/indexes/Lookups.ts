@@ -7,6 +7,7 @@ import { checkMillis, checkOptions } from "../../recipes/Arguments.ts"
 import { now } from "../../recipes/Store.ts"
 import { capturing } from "../../requests/CapturedCalls.ts"
 import { type Checked, invalid } from "../../requests/Checks.ts"
+import { retryCompacted } from "../../requests/lists/WholeList.ts"
 import { deadlineOf } from "../../requests/Requests.ts"
 import { describeIndexCalls } from "../../requests/slips/Accesses.ts"
 import { withSlipChecks } from "../../requests/slips/FiberCalls.ts"
@@ -16,7 +17,14 @@ import type { Keyspace } from "../Keyspace.ts"
 import { optionNames } from "../Options.ts"
 import { checkRangeOptions, decodePage } from "../Ranges.ts"
 import type { CollectionIndex, UniqueIndex } from "./IndexCalls.ts"
-import { type OtherIndex, type PageReads, readPage, type RecordPage, refuseDuplicates } from "./IndexPages.ts"
+import {
+  type OtherIndex,
+  type PageReads,
+  readAllPages,
+  readPage,
+  type RecordPage,
+  refuseDuplicates
+} from "./IndexPages.ts"
 import { checkGetQuery, checkQuery, type GivenQuery, type IndexQuery, type Lookup, queryNames } from "./IndexQuery.ts"
 import type { IndexSet, OwnIndex } from "./IndexSet.ts"
 import { checkRecords } from "./LookupChecks.ts"
@@ -88,7 +96,15 @@ const lookUp = Effect.fnUntraced(function*<A, In>(
   const deadline = (yield* now) + timeout
   yield* keys.indexes!.declare
   const readSample: ReadPage = (query) => makePageReader(index, { ...options, count: false }, deadline)(query)
-  const page = yield* readRightPage(index, lookup, makePageReader(index, options, deadline), readSample)
+  const readAt = (query: IndexQuery, at?: number) => {
+    const own = at === undefined ? options : { ...options, count: false, atRevision: at, minRevision: at }
+    return makePageReader(index, own, deadline)(query)
+  }
+  const read: ReadPage = (query) => {
+    const readInTime = Effect.flatMap(now, (at) => at < deadline ? readAllPages(query, readAt) : late())
+    return query.limit === Infinity ? retryCompacted(readInTime, options) : readAt(query)
+  }
+  const page = yield* readRightPage(index, lookup, read, readSample)
   if (isGet) yield* refuseDuplicates(index.spec, page)
   const decoded = yield* decodePage(keys, page, options.onInvalid)
   yield* checkRecords(index, lookup, page, decoded.entries)

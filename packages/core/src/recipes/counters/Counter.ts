@@ -3,7 +3,7 @@ import { Effect } from "effect"
 import { DistKv } from "../../DistKv.ts"
 import { capture } from "../../domain/calls/Capture.ts"
 import { describeWrite } from "../../requests/slips/Accesses.ts"
-import { captureWithinRun, noteWhenRun } from "../../requests/slips/FiberCalls.ts"
+import { checkWhenRun } from "../../requests/slips/FiberCalls.ts"
 import { identifyStore, learnStore } from "../../requests/StoreIdentity.ts"
 import type { IncrementError, IncrementResult } from "./Increment.ts"
 import { findSums, type IncrementOptions } from "./Sums.ts"
@@ -16,13 +16,12 @@ export const Counter = {
    */
   increment: (key: string, options?: IncrementOptions): Effect.Effect<IncrementResult, IncrementError, DistKv> => {
     const captured = capture(options)
-    const site = captureWithinRun(Counter.increment)
     return Effect.flatMap(
       DistKv,
       (kv) =>
         Effect.flatMapEager(
           learnStore(kv),
-          () => noteWhenRun(identifyStore(kv), describeWrite, key, site, findSums(kv).increment(key, captured))
+          () => checkWhenRun(identifyStore(kv), describeWrite, key, findSums(kv).increment(key, captured))
         )
     )
   }

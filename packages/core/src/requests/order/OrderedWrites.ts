@@ -10,6 +10,7 @@ import { txnCommand } from "../TxnChecks.ts"
 import { deleteRangeCommand } from "../WriteChecks.ts"
 import type { CallOrder } from "./CallOrder.ts"
 import { areMet, awaitPreconditions, findPreconditions } from "./Preconditions.ts"
+import { commitOnce, findSingleUses, withoutSingleUses } from "./SingleUse.ts"
 
 type Service = DistKv["Service"]
 
@@ -21,7 +22,7 @@ export const toFootprint = (keys: ReadonlyArray<unknown>): Footprint | undefined
 const findCommandKeys = (command: Checked<Command>): Footprint | undefined =>
   command instanceof InvalidRequest ? undefined : findFootprint(command)
 
-const orderTxn = (kv: OrderedWrites, order: CallOrder) => (txn: Txn, options?: WriteOptions) => {
+const orderTxn = (kv: OrderedWrites, order: CallOrder, txn: Txn, options?: WriteOptions) => {
   const findKeys = (): Footprint | undefined => findCommandKeys(txnCommand(txn, Infinity))
   const write = { findKeys, options, begin: (rest: typeof options) => kv.txn(txn, rest) }
   const all = findPreconditions(txn?.then, txn?.else)
@@ -29,6 +30,17 @@ const orderTxn = (kv: OrderedWrites, order: CallOrder) => (txn: Txn, options?: W
     areMet(all),
     (isMet) => order.run({ ...write, prepare: isMet ? undefined : (timeoutMs) => awaitPreconditions(all, timeoutMs) })
   )
+}
+
+/** What a repetition of the write has in common with it, if the store can tell one. */
+const identifyWrite = (key: WriteOptions["idempotencyKey"]): string | undefined =>
+  key && `${key.session} ${key.sequence}`
+
+const sendTxn = (kv: OrderedWrites, order: CallOrder) => (txn: Txn, options?: WriteOptions) => {
+  const [then, otherwise] = [findSingleUses(txn?.then), findSingleUses(txn?.else)]
+  if (then.length + otherwise.length === 0) return orderTxn(kv, order, txn, options)
+  const unmarked = { ...txn, then: withoutSingleUses(txn.then), else: withoutSingleUses(txn.else) }
+  return commitOnce(then, otherwise, orderTxn(kv, order, unmarked, options), identifyWrite(options?.idempotencyKey))
 }
 
 export const orderWrites = (kv: OrderedWrites, order: CallOrder): OrderedWrites => ({
@@ -58,7 +70,7 @@ export const orderWrites = (kv: OrderedWrites, order: CallOrder): OrderedWrites 
       options,
       begin: (rest) => kv.deleteRange(rest)
     }),
-  txn: orderTxn(kv, order) as Service["txn"],
+  txn: sendTxn(kv, order) as Service["txn"],
   modify: (key, f, options?: CallOptions) =>
     order.run({
       isModify: true,

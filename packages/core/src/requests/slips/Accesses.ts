@@ -21,6 +21,24 @@ export const describeWrite = (key: string): Access => ({
   remedy: "Use tx or tx.collection(…), or write after the transaction"
 })
 
+/** For a call that `tx` does not have. */
+const describeOther = (what: string) => (): Access => ({
+  _tag: "Write",
+  what,
+  remedy: "Make that call before or after the transaction"
+})
+
+export const describeNesting = (): Access => ({
+  _tag: "Write",
+  what: "starts another transaction",
+  remedy: "Pass tx to the inner function instead"
+})
+
+const grantLease = describeOther("grants a lease")
+const holdLock = describeOther("takes a lock that it may keep")
+const campaign = describeOther("campaigns in an election")
+const changeSchedule = describeOther("changes a schedule")
+
 const describeRead = (keys: ReadonlyArray<string>, ranges: ReadonlyArray<TxnRange> = [], base = ""): Access => ({
   _tag: "Read",
   keys: keys.map((key) => base + key),
@@ -38,6 +56,7 @@ const describeTxn = (txn: Txn): Access => {
     if ("delete" in op) return describeWrite(op.delete.key)
     if ("deleteRange" in op) return describeRangeDelete(op.deleteRange)
   }
+  if (txn.grant !== undefined) return grantLease()
   return describeRead(
     ops.flatMap((op) => "get" in op ? op.get.key : []),
     ops.flatMap((op) => "list" in op ? op.list : [])
@@ -58,6 +77,7 @@ export const describeIndexCalls = (prefix: string): CallTable => {
   return { reads: { get: lookUp, list: lookUp }, writes: {} }
 }
 
+/** `withLock` is missing, because its lock ends with its body. */
 export const storeCalls: CallTable = {
   reads: describeCollection("").reads,
   writes: {
@@ -68,8 +88,26 @@ export const storeCalls: CallTable = {
     setMany: (entries: ReadonlyArray<readonly [string, unknown]>) =>
       entries.length === 0 ? describeRead([]) : describeWrite(entries[0]![0]),
     deleteRange: describeRangeDelete,
-    txn: describeTxn
+    txn: describeTxn,
+    lease: grantLease,
+    lock: holdLock,
+    tryLock: holdLock,
+    whileLeader: campaign
   }
+}
+
+export const leaseCalls: CallTable = {
+  reads: {},
+  writes: { grant: grantLease, revoke: describeOther("revokes a lease") }
+}
+
+export const electionCalls: CallTable = { reads: {}, writes: { campaign } }
+
+export const describeSchedule: DescribeCall = describeOther("declares a schedule")
+
+export const scheduleCalls: CallTable = {
+  reads: {},
+  writes: { runNow: changeSchedule, pause: changeSchedule, resume: changeSchedule }
 }
 
 export const describeQueue = (name: string): CallTable => {
@@ -78,11 +116,7 @@ export const describeQueue = (name: string): CallTable => {
     what: `adds a job to the queue ${JSON.stringify(name)} without tx`,
     remedy: "Pass the result of the queue's ops(data) to tx.add"
   })
-  const change = (): Access => ({
-    _tag: "Write",
-    what: `changes the queue ${JSON.stringify(name)} without tx`,
-    remedy: "Make that call after the transaction"
-  })
+  const change = describeOther(`changes the queue ${JSON.stringify(name)}`)
   const changes = ["cancel", "clear", "drop", "pause", "resume", "retry", "runNow"].map((call) => [call, change])
   return { reads: {}, writes: { add, addMany: add, ...Object.fromEntries(changes) } }
 }
@@ -94,11 +128,11 @@ export type AnyCall = (first: unknown, second: unknown, third: unknown) => unkno
 export const wrapCalls = <Calls extends object>(
   calls: Calls,
   table: CallTable,
-  wrap: (call: AnyCall, describe: DescribeCall, kind: keyof CallTable) => AnyCall
+  wrap: (call: AnyCall, describe: DescribeCall) => AnyCall
 ): Calls => {
   const wrapped = { ...calls } as Record<string, AnyCall | undefined>
   for (const kind of ["reads", "writes"] as const) {
-    for (const name in table[kind]) wrapped[name] &&= wrap(wrapped[name], table[kind][name]!, kind)
+    for (const name in table[kind]) wrapped[name] &&= wrap(wrapped[name], table[kind][name]!)
   }
   return wrapped as Calls
 }

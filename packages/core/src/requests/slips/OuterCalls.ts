@@ -1,40 +1,32 @@
 /**
  * The calls that one run of a transaction's function makes through the store's own handle, instead of `tx`.
  *
- * Invariant (I252): such a call is executed as anywhere else. It is noted only while the run lasts, and only if it is
- * for the same store.
+ * Invariant (I252): a write among them is not sent, and the run commits nothing. A call counts only while the run
+ * lasts, and only if it is for the same store.
  */
-import { Effect, type Latch, Result } from "effect"
+import { type Latch, Result } from "effect"
+import type { InvalidRequest } from "../../DistKvError.ts"
 import { isWithin, type KeyInterval } from "../../domain/KeyInterval.ts"
+import { invalid } from "../Checks.ts"
 import type { DescribeCall } from "./Accesses.ts"
-import { type CallSite, warnOfSlip } from "./SlipWarnings.ts"
 
-/** Further reads of one run are not noted. */
-const maxKeys = 10_000
-const maxRanges = 16
-
-export const repeatsWithEachRun = "That is no part of the transaction, and repeats with each of its runs"
+const stepOutside = "If it may repeat, wrap it in kv.outsideTransaction or, with Effect, in Transaction.outside"
 
 /** The runs that have not ended. While there are none, a call need not look for its own. */
 let openRuns = 0
 
 export const hasOpenRuns = (): boolean => openRuns > 0
 
-interface Reads {
-  readonly keys: Map<string, CallSite>
-  readonly ranges: Array<readonly [KeyInterval, CallSite]>
-}
-
 export class OuterCalls {
   readonly store: object
-  /** Includes the earlier runs of the same transaction. */
-  hasWritten = false
+  /** That of the first write. It fails the transaction, since its caller may have caught it and lost the write. */
+  refusal: InvalidRequest | undefined
   /** With Effect, the reads of `tx` and the `ops` of jobs that have no answer yet. Each opens when it has one. */
   readonly openReads: Set<Latch.Latch> = new Set()
   /** The run within which this one's transaction was started. */
   private parent: OuterCalls | undefined
-  private reads: Reads | null = null
-  private isOver = false
+  private reads: { readonly keys: Set<string>; readonly ranges: Array<KeyInterval> } | null = null
+  private holders = 1
 
   constructor(store: object, parent: OuterCalls | undefined) {
     this.store = store
@@ -48,31 +40,39 @@ export class OuterCalls {
 
   /** The innermost run of this store that has not ended. */
   findOpen(store: object): OuterCalls | undefined {
-    return this.store === store && !this.isOver ? this : this.parent?.findOpen(store)
+    return this.store === store && this.holders > 0 ? this : this.parent?.findOpen(store)
   }
 
-  /** Returns the warning to log, if any. Arguments that cannot be described are left for the store to refuse. */
-  note(describe: DescribeCall, argument: unknown, site: CallSite = {}): Effect.Effect<void> {
+  /** Refuses a write, and notes a read. Arguments that cannot be described are left for the store to refuse. */
+  check(describe: DescribeCall, argument?: unknown): InvalidRequest | undefined {
     const access = Result.getOrNull(Result.try(() => describe(argument as never)))
-    if (access === null) return Effect.void
-    if (access._tag === "Write") {
-      this.hasWritten = true
-      return warnOfSlip(this.store, access.what, `${repeatsWithEachRun}. ${access.remedy}`, site)
+    if (access?._tag === "Write") {
+      const cause = `a transaction ${access.what}, which would repeat with each of its runs, so nothing was changed`
+      const refusal = invalid(`${cause}. ${access.remedy}. ${stepOutside}`)
+      this.refusal ??= refusal
+      return refusal
     }
-    const { keys, ranges }: Reads = this.reads ??= { keys: new Map(), ranges: [] }
-    for (const key of access.keys) if (keys.size < maxKeys && !keys.has(key)) keys.set(key, site)
-    for (const range of access.ranges) if (ranges.length < maxRanges) ranges.push([range, site])
-    return Effect.void
+    if (access !== null) {
+      const { keys, ranges } = this.reads ??= { keys: new Set(), ranges: [] }
+      for (const key of access.keys) keys.add(key)
+      ranges.push(...access.ranges)
+    }
+    return undefined
   }
 
-  findRead(key: string): CallSite | undefined {
-    return this.reads?.keys.get(key) ?? this.reads?.ranges.find(([range]) => isWithin(range, key))?.[1]
+  hasReadKey(key: string): boolean {
+    return this.reads !== null && (this.reads.keys.has(key) || this.reads.ranges.some((range) => isWithin(range, key)))
   }
 
-  /** Call it once. A timer or fiber that the function has started may keep this object, so it lets go of all others. */
-  end(): void {
+  /** The run lasts until one more `release`. */
+  hold(): void {
+    this.holders++
+  }
+
+  /** A timer or fiber that the function has started may keep this object, so at the end it lets go of all others. */
+  release(): void {
+    if (--this.holders > 0) return
     openRuns--
-    this.isOver = true
     this.reads = null
     this.parent = undefined
   }

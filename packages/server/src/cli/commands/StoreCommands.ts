@@ -66,6 +66,9 @@ export const getCommand = Command.make(
   Command.withDescription("Print the value of a key, byte for byte; on a terminal, with control characters escaped")
 )
 
+const toCondition = (ifRevision: number | undefined): { readonly ifRevision?: number } =>
+  ifRevision === undefined ? {} : { ifRevision }
+
 export const setCommand = Command.make("set", {
   ...common,
   ifRevision: count(
@@ -90,7 +93,7 @@ export const setCommand = Command.make("set", {
     const store = yield* connect(flags.endpoints)
     const value = flags.value === "-" ? yield* readStandardInput : flags.value
     const result = yield* store.set(flags.key, value, {
-      ifRevision: flags.create ? 0 : flags.ifRevision,
+      ...toCondition(flags.create ? 0 : flags.ifRevision),
       ttl: flags.ttl,
       lease: flags.lease,
       timeout: flags.timeout
@@ -136,7 +139,7 @@ export const deleteCommand = Command.make("delete", {
     const range = yield* chooseRange(flags)
     const store = yield* connect(flags.endpoints)
     const { deleted, revision } = range === null
-      ? yield* store.delete(flags.key ?? "", { ifRevision: flags.ifRevision, timeout: flags.timeout })
+      ? yield* store.delete(flags.key ?? "", { ...toCondition(flags.ifRevision), timeout: flags.timeout })
       : yield* withProgress({ isLogged: !(yield* Json) }, (show) =>
         deleteAll(store, { ...range, timeout: flags.timeout }, (done, isWaiting) =>
           show(describeSteps("deleted", done, "key", isWaiting))))

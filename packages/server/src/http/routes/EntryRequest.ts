@@ -162,7 +162,7 @@ const parsePut = (key: string, query: Query, headers: IncomingHttpHeaders): Pars
   const isOpen = condition !== unconditional && ifRevision === undefined
   if (isOpen && idempotencyKey.success !== undefined) return invalid(notOnce)
   const options = {
-    ifRevision,
+    ...ifRevision !== undefined && { ifRevision },
     previous: previous.success,
     timeout: timeout.success,
     idempotencyKey: idempotencyKey.success
@@ -192,7 +192,11 @@ const parseDelete = (key: string, query: Query, headers: IncomingHttpHeaders): P
   const ifRevision = revision === 0 ? undefined : revision
   const isOpen = condition !== unconditional && ifRevision === undefined
   if (isOpen && !isPresence(condition) && idempotencyKey.success !== undefined) return invalid(notOnce)
-  const options = { ifRevision, timeout: timeout.success, idempotencyKey: idempotencyKey.success }
+  const options = {
+    ...ifRevision !== undefined && { ifRevision },
+    timeout: timeout.success,
+    idempotencyKey: idempotencyKey.success
+  }
   return Result.succeed({
     _tag: "Delete",
     key,

@@ -7,6 +7,7 @@ import {
   type ListOptions,
   type ServiceError
 } from "@distkv/core"
+import { askForPage, findOpenEnd } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { auditDeleteRange } from "../../access/Audit.ts"
 import { type Answer, jsonAnswer } from "../protocol/Answer.ts"
@@ -17,7 +18,7 @@ import { listAll } from "./ListAll.ts"
 const list = ({ kv, view }: Serving, options: ListOptions & AtRevision): Effect.Effect<Answer, ServiceError> =>
   options.prefix !== undefined && (options.from !== undefined || options.to !== undefined)
     ? Effect.fail(new InvalidRequest({ message: "prefix cannot be used together with from or to" }))
-    : Effect.map(kv.list(options), (page) =>
+    : Effect.map(kv.list(askForPage(options)), (page) =>
       jsonAnswer(
         `{"revision":"${page.revision}","entries":[${page.entries.map((entry) => entryText(entry)).join(",")}],` +
           `"more":${page.more}${page.count === undefined ? "" : `,"count":${page.count}`}}`,
@@ -32,7 +33,7 @@ const deleteRange = (
   const ways = (options.prefix === undefined ? 0 : 1) + (range ? 1 : 0) + (options.all === undefined ? 0 : 1)
   if (ways !== 1) {
     return Effect.fail(
-      new InvalidRequest({ message: "a range delete needs exactly one of: a prefix, from and/or to, all" })
+      new InvalidRequest({ message: "a range delete needs exactly one of: a prefix, from and to, all" })
     )
   }
   if (options.prefix === "" || options.from === "" || options.to === "") {
@@ -43,12 +44,13 @@ const deleteRange = (
       })
     )
   }
-  return Effect.map(auditDeleteRange(caller, options, kv.deleteRange(options)), (result) =>
-    jsonAnswer(
-      `{"revision":"${result.revision}","deleted":${result.deleted}` +
-        `${result.more === undefined ? "" : `,"more":${result.more}`}}`,
-      view.headers(result.revision)
-    ))
+  return findOpenEnd(options) ??
+    Effect.map(auditDeleteRange(caller, options, kv.deleteRange(options)), (result) =>
+      jsonAnswer(
+        `{"revision":"${result.revision}","deleted":${result.deleted}` +
+          `${result.more === undefined ? "" : `,"more":${result.more}`}}`,
+        view.headers(result.revision)
+      ))
 }
 
 export const ranges: Rows<"ranges"> = {

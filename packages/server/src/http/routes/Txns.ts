@@ -1,6 +1,7 @@
 /** `/v1/txn`: transactions. It reads the request itself, because compare-and-set loops call it often. */
 import { onlyReads, parseTxn, txnResultText } from "@distkv/client/internal"
 import type { TxnResult } from "@distkv/core"
+import { askForPages, findOpenDeletes } from "@distkv/core/internal"
 import { Result } from "effect"
 import { auditTxn } from "../../access/Audit.ts"
 import { jsonAnswer } from "../protocol/Answer.ts"
@@ -15,10 +16,16 @@ const serve: Serve = (exchange, _target, query) => {
   exchange.withBody((body) => {
     const txn = Result.flatMap(decodeText(body), parseTxn)
     if (Result.isFailure(txn)) return exchange.fail(txn.failure)
+    const refusal = findOpenDeletes(txn.success)
+    if (refusal !== undefined) return exchange.fail(refusal)
     exchange.isRead = onlyReads(txn.success)
     exchange.begin<TxnResult>(
       (done) =>
-        exchange.backend.txn(txn.success, options.success, auditTxn(serving.caller, serving.run, txn.success, done)),
+        exchange.backend.txn(
+          askForPages(txn.success),
+          options.success,
+          auditTxn(serving.caller, serving.run, txn.success, done)
+        ),
       (result) => jsonAnswer(txnResultText(result), serving.view.headers(result.revision))
     )
   })

@@ -48,8 +48,8 @@ it.each(programs)("%s: program %i prints what its comments say", async (page, nu
 it("the warnings of a program with mistakes are noticed", async () => {
   const code = `import { open } from "distkv/promises"
     await using kv = await open({ memory: true })
-    await kv.transaction(() => kv.set("c/k", '{"x":1}'))`
-  assert.match((await runProgram("mistakes", code)).warnings.join(), /writes "c\/k"/)
+    await kv.transaction((tx) => void tx.get("c/k"))`
+  assert.match((await runProgram("mistakes", code)).warnings.join(), /read of "c\/k"/)
 })
 
 it.each(["request", "reply"])("the compare-and-swap gives the true answer if a %s is lost", async (lost) => {

@@ -289,10 +289,13 @@ withStore("a page has 1,000 small records, and ends early with large ones, also 
   const all = yield* Collection.make("r/", Schema.Unknown, { indexes: { by: { on: ["big"] } } })
   for (let n = 0; n < 30; n++) yield* all.set(`b${n}`, { big: true, pad: "x".repeat(1_000_000) })
   yield* kv.setMany(Array.from({ length: 1000 }, (_, n) => [`r/s${n}`, '{"big":false}']))
-  assert.deepInclude(yield* Effect.map(all.index.by.list(), (page) => ({ ...page, n: page.entries.length })), {
-    n: 1000,
-    more: true
-  })
+  assert.deepInclude(
+    yield* Effect.map(all.index.by.list({ limit: 1000 }), (page) => ({ ...page, n: page.entries.length })),
+    {
+      n: 1000,
+      more: true
+    }
+  )
   const within = (after?: string) =>
     Transaction.run((tx) => tx.collection(all).index.by.list({ prefix: [true], after }))
   for (const list of [(after?: string) => all.index.by.list({ prefix: [true], after }), within]) {
@@ -313,7 +316,7 @@ withStore("a transaction runs again after a phantom or a changed record, and loo
     const page = yield* tx.collection(issues).index.byOwner.list({ prefix: ["ann"] })
     seen.push(page.entries.map(({ key, value }) => key + value.tags.join()).join())
     const rival = rivals.shift()
-    if (rival !== undefined) yield* rival
+    if (rival !== undefined) yield* Transaction.outside(rival)
     yield* tx.set("summary", "")
   }))
   assert.deepStrictEqual(seen, ["a", "a,b", "at,b"])
@@ -336,7 +339,9 @@ withStore("the cursor of another index is refused", function*() {
 withStore("a transaction can write after it has read a full page", function*(kv) {
   const all = yield* Collection.make("r/", Schema.Unknown, { indexes: { a: { on: ["a"] } } })
   for (const part of "xy") yield* kv.setMany(Array.from({ length: 600 }, (_, n) => [`r/${part}${n}`, '{"a":1}']))
-  const page = yield* Transaction.run((tx) => Effect.tap(tx.collection(all).index.a.list(), () => tx.set("sum", "")))
+  const page = yield* Transaction.run((tx) =>
+    Effect.tap(tx.collection(all).index.a.list({ limit: 1000 }), () => tx.set("sum", ""))
+  )
   assert.deepStrictEqual([page.entries.length, page.more], [997, true])
 })
 

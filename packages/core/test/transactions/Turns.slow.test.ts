@@ -62,7 +62,7 @@ it.each<[string, Call, ReadonlyArray<Call>]>([
 
 it("the ticket of a crashed process holds its rivals up for a few attempts only", () => {
   const [cluster, leader, follower] = start()
-  const overwrite = DistKv.use((kv) => kv.set("bank/a", "0"))
+  const overwrite = Transaction.outside(DistKv.use((kv) => kv.set("bank/a", "0")))
   cluster.fork(follower, addOne(both, Effect.delay(overwrite, 50)))
   cluster.run(300)
   cluster.crash(follower)
@@ -85,6 +85,6 @@ it("rivals in one process run twice at most", () => {
 it("a function that waits for a rival in its own process does not hold that up for good", () => {
   const [cluster, leader] = start()
   let runs = 0
-  cluster.call(leader, addOne(both, Effect.suspend(() => ++runs < 3 ? addOne(both) : Effect.void)))
+  cluster.call(leader, addOne(both, Effect.suspend(() => ++runs < 3 ? Transaction.outside(addOne(both)) : Effect.void)))
   assert.strictEqual(cluster.call(leader, Transaction.run((tx) => readNumber(tx, "bank/b"))), 3)
 })

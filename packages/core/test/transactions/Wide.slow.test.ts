@@ -78,6 +78,6 @@ it.each([128, 1000])("a ticket adds no operation to %i", (count) => {
     tickets.push(...(yield* kv.list({ prefix: ".distkv/turns/" })).entries.map(({ key }) => key))
     if (tickets.length === 0) yield* Effect.delay(kv.set(keys[count - 1]!, "0"), 100)
   }))
-  start().call("n1", addOne(listKeys(count), Effect.orDie(disturb)))
+  start().call("n1", addOne(listKeys(count), Effect.orDie(Transaction.outside(disturb))))
   assert.include(tickets[0], `/k/${count - 1}#`)
 })

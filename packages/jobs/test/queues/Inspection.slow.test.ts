@@ -58,7 +58,7 @@ it("a summary finds the oldest jobs of any priority, and retries behind a backlo
 it("a page passes over a bounded number of running jobs", () => {
   const shop = new Shop()
   store(shop, [...makeMany(4100, { start: 0 }), { id: "last" }])
-  const { jobs, next } = shop.call((queue) => queue.list({ state: "waiting" }))
+  const { jobs, next } = shop.call((queue) => queue.list({ state: "waiting", limit: 100 }))
   assert.isEmpty(jobs)
   expect(shop.call((queue) => queue.list({ state: "waiting", after: next! })))
     .toMatchObject({ jobs: [{ id: "last" }], next: null })

@@ -71,10 +71,18 @@ describe("lists", () => {
             assert.strictEqual((yield* ask(`GET /v1/kv${query}`)).status, 200, query)
           }
           assert.deepStrictEqual(seen, [
-            {},
+            { after: undefined },
             { prefix: "a/b c+", limit: 7, keysOnly: true, reverse: false, after: "z" },
-            { from: "a", to: "€", reverse: true, consistency: "stale", minRevision: 12, timeout: 250 },
-            { prefix: "" }
+            {
+              from: "a",
+              to: "€",
+              reverse: true,
+              consistency: "stale",
+              minRevision: 12,
+              timeout: 250,
+              after: undefined
+            },
+            { prefix: "", after: undefined }
           ])
         }),
       {
@@ -226,13 +234,16 @@ describe("range deletes", () => {
     return serving(
       ({ ask }) =>
         Effect.gen(function*() {
-          for (const query of ["prefix=a%26+b", "from=a&limit=10000", "to=%C3%A4&timeout=2s", "all=true"]) {
+          for (const query of ["prefix=a%26+b", "from=a&to=b&limit=10000", "from=a&to=%C3%A4&timeout=2s", "all=true"]) {
             assert.strictEqual((yield* ask(`DELETE /v1/kv?${query}`)).status, 200, query)
+          }
+          for (const query of ["from=a", "to=b"]) {
+            assert.strictEqual((yield* ask(`DELETE /v1/kv?${query}`)).status, 400, query)
           }
           assert.deepStrictEqual(seen, [
             { prefix: "a& b" },
-            { from: "a", limit: 10_000 },
-            { to: "ä", timeout: 2000 },
+            { from: "a", to: "b", limit: 10_000 },
+            { from: "a", to: "ä", timeout: 2000 },
             { all: true }
           ])
         }),

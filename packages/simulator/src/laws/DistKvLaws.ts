@@ -109,7 +109,7 @@ const rangeLaws: ReadonlyArray<DistKvLaw> = [
     Effect.gen(function*() {
       const value = new Uint8Array(1024 * 1024)
       for (const key of ["a", "b", "c", "d", "e"]) yield* kv.set(key, value)
-      const { entries, more } = yield* kv.list()
+      const { entries, more } = yield* kv.list({ limit: 10 })
       yield* expectEqual("the page", [entries.length, more], [3, true])
       yield* expectEqual("keys alone", (yield* kv.list({ keysOnly: true })).entries.length, 5)
     })),

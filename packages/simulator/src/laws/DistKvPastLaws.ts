@@ -120,7 +120,7 @@ const pastLaws: ReadonlyArray<DistKvLaw> = [
       for (const key of ["a", "b", "c", "d", "e"]) yield* kv.set(key, new Uint8Array(mebibyte))
       const { revision: atRevision } = yield* kv.list({ limit: 1 })
       yield* kv.deleteRange({ all: true })
-      const { entries, more } = yield* kv.list({ atRevision })
+      const { entries, more } = yield* kv.list({ atRevision, limit: 10 })
       yield* expectEqual("the page", [entries.length, more], [3, true])
       const all = yield* Stream.runCollect(kv.entries({ atRevision, reverse: true }))
       yield* expectEqual("all", all.map(({ key, value }) => `${key} ${value.length / mebibyte}`), [

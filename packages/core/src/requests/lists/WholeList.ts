@@ -68,7 +68,7 @@ export const listAt =
 const timeLeft = (deadline: number): Effect.Effect<number, DeadlineExceeded> =>
   Effect.flatMap(now, (at) =>
     at < deadline
-      ? Effect.succeed(Math.ceil(deadline - at))
+      ? Effect.succeed(Math.max(1, Math.floor(deadline - at)))
       : new DeadlineExceeded({ message: "until its timeout, the list could not read its range at one revision" }))
 
 export const withWholeLists = (list: List): DistKv["Service"]["list"] =>

@@ -310,7 +310,10 @@ withStore("a page has 1,000 small records, and ends early with large ones, also 
 withStore("a transaction runs again after a phantom or a changed record, and looks up before it writes", function*() {
   const issues = yield* makeIssues
   yield* issues.set("a", issue("a"))
-  const rivals = [issues.set("b", issue("b")), issues.update("a", (old) => ({ ...old, tags: ["t"] }))]
+  const rivals: Array<Effect.Effect<unknown, unknown>> = [
+    issues.set("b", issue("b")),
+    issues.update("a", (old) => ({ ...old, tags: ["t"] }))
+  ]
   const seen: Array<string> = []
   yield* Transaction.run(Effect.fnUntraced(function*(tx) {
     const page = yield* tx.collection(issues).index.byOwner.list({ prefix: ["ann"] })

@@ -44,4 +44,4 @@ const bystander = async (): Promise<void> => {
 await Promise.all([pay(1), bystander(), pay(2), pay(3)])
 assert.equal(await balances.get("ann"), 85)
 await kv.close()
-console.log("ok")
+process.stdout.write("ok\n")

@@ -101,9 +101,12 @@ const makeNoMistake = Effect.fnUntraced(function*(kv: DistKv["Service"]) {
 
 // fails-with: tx-refuses-after-its-run
 it.for(Object.entries(kinds))("%s: each mistake is refused, and nothing else is", async ([_, makeLayer]) => {
-  await DistKv.use((kv) => Effect.all([makeMistakes(kv), makeNoMistake(kv)])).pipe(
+  const { entries } = await DistKv.use((kv) =>
+    Effect.andThen(Effect.all([makeMistakes(kv), makeNoMistake(kv)]), kv.list({ prefix: "q/" }))
+  ).pipe(
     Effect.scoped,
     Effect.provide(await makeLayer()),
     Effect.runPromise
   )
+  assert.deepStrictEqual(entries.map(({ key }) => key), ["q/a", "q/audit", "q/job", "q/later"])
 })

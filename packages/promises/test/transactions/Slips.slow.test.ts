@@ -84,6 +84,7 @@ forEachKind((store) => {
     }, { timeout: "1s" })
     failed.resolve(await rejection("DeadlineExceeded", late))
     await rejection("InvalidRequest", written.promise)
+    assert.isNull(await store().get("l/late"))
   })
 
   // fails-with: tx-commits-an-unguarded-read

@@ -31,5 +31,20 @@ export const Token = Schema.Struct({
 })
 export type Token = typeof Token.Type
 
+/**
+ * A hidden token that the first revocation creates. Servers admit callers without a token only while the cluster has
+ * none, so it keeps them out. It has expired, and no secret has its hash.
+ */
+export const seal: Token = {
+  name: "distkv.keeps-loopback-closed",
+  hash: "0".repeat(64),
+  role: "read",
+  prefixes: [],
+  createdAt: 1,
+  expiresAt: 1
+}
+
+export const isSeal = ({ hash }: Token): boolean => hash === seal.hash
+
 export const isToken = Schema.is(Token)
 export const isTokenName = Schema.is(TokenName)

@@ -14,7 +14,7 @@ import { levelOf, type Membership, sessionNumber } from "../domain/Membership.ts
 import { type Beginning, chooseFirstRevision, type FirstRevision } from "../domain/order/FirstRevision.ts"
 import type { LogIndex } from "../domain/Position.ts"
 import { MalformedSnapshot, type SnapshotHeader } from "../domain/Snapshot.ts"
-import type { Token } from "../domain/Token.ts"
+import { isSeal, type Token } from "../domain/Token.ts"
 import { SnapshotReader } from "../formats/SnapshotReader.ts"
 import { SnapshotWriter } from "../formats/SnapshotWriter.ts"
 import { isExpiryBlock, isOfTimedKey } from "./expiry/ExpiryRows.ts"
@@ -122,7 +122,7 @@ export class SnapshotRenewal {
     if (!isOfToken(row)) return false
     const token = tokenIn(row)
     if (typeof token === "string") throw new MalformedSnapshot(`a token cannot be read: ${token}`)
-    this.tokens.push(token)
+    if (!isSeal(token)) this.tokens.push(token)
     return true
   }
 

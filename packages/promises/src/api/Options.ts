@@ -61,7 +61,7 @@ export interface RedisOptions {
   readonly host?: string | undefined
   /** The port, or 0 for any free one. Default: 6379. */
   readonly port?: number | undefined
-  /** Like `requirepass` in Redis: clients need it, `redisUrl` or a token, on any address. It does not guard HTTP. */
+  /** Like `requirepass` in Redis: clients need it, `redisUrl` or a token, on any address. HTTP then needs a token. */
   readonly password?: string | undefined
   /** The path of a file with that password. It is read at the start. */
   readonly passwordFile?: string | undefined
@@ -109,7 +109,7 @@ export interface HttpOptions {
   readonly etcdProgressInterval?: Duration | undefined
   /** A file with the operator's token, so that all replicas have the same. Default: a new token at each start. */
   readonly operatorTokenFile?: string | undefined
-  /** On a loopback address, serve requests without a token as `admin` even if the cluster has tokens. */
+  /** On a loopback address, serve requests without a token as `admin` even beside tokens or `redis.password`. */
   readonly trustLoopback?: boolean | undefined
   /** The most requests per second of each token or SSH key. Default: no limit. */
   readonly rateLimit?: number | undefined

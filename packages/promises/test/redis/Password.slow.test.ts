@@ -63,7 +63,9 @@ it("the password is needed on loopback too, beside redisUrl and tokens, opens no
   const log = (line: LogEntry) => void lines.push(line)
   const kv = await openForTest({ dataDir, redis, http: { port: 0 }, thread: true, logLevel: "debug", log })
   const attempts = ["INCR a", "AUTH other", `AUTH ${password}x`, "AUTH dkv_operator_other", 'AUTH ""', "INCR a"]
-  assert.deepStrictEqual(await exchange(kv, ...attempts), [noAuth, wrong, wrong, wrong, wrong, noAuth])
+  const stale =
+    "-WRONGPASS this operator token is from another node or an earlier start: use operator.token of this node"
+  assert.deepStrictEqual(await exchange(kv, ...attempts), [noAuth, wrong, wrong, stale, wrong, noAuth])
   const replies = await exchange(kv, `AUTH default ${password}`, "INCR a", "AUTH other", "RESET", "INCR a")
   assert.deepStrictEqual(replies, ["+OK", ":1", wrong, "+RESET", noAuth])
   const client = connectClient(withoutPassword(kv), { password })
@@ -134,7 +136,11 @@ it.for<[string, object]>([
   ["of at most 1024 bytes", { redis: { port: 0, password: "1234567".repeat(200) } }],
   ["not both", { redis: { port: 0, password: "1234567", passwordFile: "a" } }],
   ["cannot be read (ENOENT)", { redis: { port: 0, passwordFile: "1234567" } }],
-  ["is the cluster's secret", { redis: { port: 0, password: "1234567".repeat(5) }, secret: "1234567".repeat(5) }],
+  ["is the cluster's secret", {
+    redis: { port: 0, password: "1234567".repeat(5) },
+    secret: "1234567".repeat(5),
+    bootstrap: true
+  }],
   ["--insecure-redis", { redis: { port: 0, password: "1234567", host: "0.0.0.0" } }],
   ["insecureRedis must be true or false", { redis: { port: 0 }, insecureRedis: "1234567" }],
   ["needs --redis", { insecureRedis: true }]
@@ -153,7 +159,8 @@ it("with insecureRedis, the port has no TLS and needs a password, and HTTP stays
   const secured = await openForTest({ ...options, dataDir: makeDirectory(), tls: { certFile: cert, keyFile: key } })
   assert.match(`${secured.url} ${secured.redisUrl}`, /^https:\S+ redis:/)
   // To the option's check, this is not a loopback address.
-  const kv = await openForTest({ ...options, dataDir: makeDirectory(), redis: { ...redis, host: "127.1" } })
+  const exposed = { redis: { ...redis, host: "127.1" }, trustLoopback: true }
+  const kv = await openForTest({ ...options, dataDir: makeDirectory(), ...exposed })
   assert.deepStrictEqual(await exchange(secured, "PING"), [noAuth])
   assert.deepStrictEqual(await exchange(kv, "PING", `AUTH ${password}`, "PING"), [noAuth, "+OK", "+PONG"])
   assert.strictEqual((await fetch(`${kv.url}/v1/kv/a`)).status, 404)

@@ -25,7 +25,7 @@ export type AccessCall =
 
 export type AskNode = (call: AccessCall) => Effect.Effect<unknown, ServiceError>
 
-export type NodeLimits = Pick<Access, "maxValueBytes" | "leastTtlMs">
+export type NodeLimits = Pick<Access, "maxValueBytes" | "leastTtlMs" | "hasPassword">
 
 /** The tokens that the node has last sent. */
 export class TokenCopy {
@@ -128,5 +128,5 @@ const notKnown = new NoLeader({
 /** For a server that does not know its node. Clients try again after its error, which they would not after a 401. */
 export const makeUnknownAccess = (hasStopped: () => boolean): Access => {
   const refuse: AskNode = () => Effect.fail(hasStopped() ? new Shutdown() : notKnown)
-  return makeDistantAccess(refuse, new TokenCopy(), { maxValueBytes: Infinity, leastTtlMs: 0 })
+  return makeDistantAccess(refuse, new TokenCopy(), { maxValueBytes: Infinity, leastTtlMs: 0, hasPassword: false })
 }

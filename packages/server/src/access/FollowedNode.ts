@@ -8,10 +8,6 @@ import { findNextNode, findNode } from "./NodeSearch.ts"
 /** How long the start of a server waits for the service's status. After that, it starts and refuses calls. */
 const firstWaitMs = 2000
 
-const noNode = "this HttpServer serves a DistKv whose node does not run in this process, so it knows no tokens: " +
-  "any program on this machine may use it on loopback, with the rights of that DistKv. " +
-  "To require tokens, let clients call the node's own listener"
-
 const noStatus = "this HttpServer refuses calls until the status of its DistKv tells which node's tokens apply"
 
 export interface FollowedNode {
@@ -28,20 +24,17 @@ export const followNode = Effect.fnUntraced(function*(
   const isNodesOwn = given !== undefined && findCurrent(kv) === kv && findNodeCalls(kv) !== undefined
   if (isNodesOwn) return { first: given, follow: () => Effect.void }
   // A node of another copy of this package is not listed, but a spread of its service has its tokens.
-  const accessFor = (node: RunningNode | null): Effect.Effect<Access | undefined> =>
-    node === null && given === undefined
-      ? Effect.as(Effect.logWarning(noNode), undefined)
-      : Effect.succeed(node?.access ?? given)
+  const accessFor = (node: RunningNode | null): Access | undefined => node?.access ?? given
   const stopping = yield* Effect.forkScoped(Effect.ignore(kv.stopped), { startImmediately: true })
   const unknown = makeUnknownAccess(() => stopping.pollUnsafe() !== undefined)
   const search = yield* Effect.forkScoped(findNode(kv), { startImmediately: true })
   const early = yield* Effect.timeoutOption(Fiber.join(search), firstWaitMs)
   if (Option.isNone(early)) yield* Effect.logWarning(noStatus)
   return {
-    first: Option.isSome(early) ? yield* accessFor(early.value) : unknown,
+    first: Option.isSome(early) ? accessFor(early.value) : unknown,
     follow: Effect.fnUntraced(function*(change) {
       let node = yield* Fiber.join(search)
-      if (Option.isNone(early)) yield* change(yield* accessFor(node))
+      if (Option.isNone(early)) yield* change(accessFor(node))
       while (node !== null) {
         yield* node.closing.await
         yield* change(unknown)

@@ -18,7 +18,7 @@ import { type ConnectionRights, rightsOfConnection } from "./ConnectionRights.ts
 import { hashSecret, isSameSecret, operatorStart } from "./Secrets.ts"
 
 export interface AccessOptions {
-  /** On a loopback address, serve requests without a token as `admin` even if the cluster has tokens. */
+  /** On a loopback address, serve requests without a token as `admin` even beside tokens or `redis.password`. */
   readonly trustLoopback?: boolean | undefined
   /** The most requests per second of each token or SSH key on this node. Default: no limit. */
   readonly rateLimit?: number | undefined
@@ -36,6 +36,14 @@ export type Identified = Caller | Unauthorized
 const noToken = new Unauthorized({
   message: "this node needs a token: send the header Authorization: Bearer dkv_…, or give distkv --token-file, " +
     "DISTKV_TOKEN or the node's --data-dir (token or tokenFile in code)"
+})
+const closedLoopback = new Unauthorized({
+  message: `${noToken.message}. A token or redis.password closes loopback, unless the node has trustLoopback`
+})
+const closedWithoutNode = new Unauthorized({
+  message:
+    "this server has no node of its own, so it cannot check tokens: call the node itself, or set trustLoopback " +
+    "to give any program on this machine the rights of the server's DistKv"
 })
 const unknownToken = new Unauthorized({ message: "the token is not known to this cluster; it may have been revoked" })
 const otherOperator = new Unauthorized({
@@ -113,9 +121,10 @@ export class Gate {
     return other instanceof Caller ? other : otherOperator
   }
 
-  /** False if the cluster has no tokens and this server needs none. */
+  /** False on loopback until the node has had a token or has a password. A server without a node cannot tell. */
   get hasCredentials(): boolean {
-    return !this.#isLoopback || this.#known?.isEmpty === false
+    const { access } = this.#backend
+    return !this.#isLoopback || access === undefined || access.hasPassword || !access.known.isEmpty
   }
 
   /** True if the result of `identify` rests on tokens that may be outdated. */
@@ -146,7 +155,7 @@ export class Gate {
   #byConnection(connection: object): Identified {
     const rights = rightsOfConnection(connection)
     if (rights !== undefined) return this.#byKey(rights)
-    const certificate = findCertificate(connection) ?? noToken
+    const certificate = findCertificate(connection) ?? this.#noCredential
     const found = certificate instanceof Unauthorized ? certificate : this.#byCertificate(certificate)
     if (found instanceof Caller || !this.#isOpen) return found
     return this.#local ??= this.#makeCaller(local, this.#backend)
@@ -191,7 +200,11 @@ export class Gate {
   }
 
   get #isOpen(): boolean {
-    return this.#isLoopback && (this.#options.trustLoopback === true || this.#known?.isEmpty !== false)
+    return this.#isLoopback && (this.#options.trustLoopback === true || !this.hasCredentials)
+  }
+
+  get #noCredential(): Unauthorized {
+    return !this.#isLoopback ? noToken : this.#known === undefined ? closedWithoutNode : closedLoopback
   }
 
   #sweep(): void {
@@ -210,7 +223,7 @@ export class Gate {
       this.#certificates.delete(id)
     }
     if (this.#isOpen || this.#local === undefined) return
-    this.#local.end(noToken.message)
+    this.#local.end(closedLoopback.message)
     this.#local = undefined
     this.#hasLockedOut.openUnsafe()
   }

@@ -1,6 +1,6 @@
 /** Creates and revokes tokens on behalf of a caller, and logs who did it. */
 import { type AccessRole, type CallOptions, InvalidRequest, NotFound } from "@distkv/core"
-import { type Access, denyRole } from "@distkv/core/internal"
+import { type Access, denyRole, isSeal } from "@distkv/core/internal"
 import { Effect } from "effect"
 import { actions, audit } from "./Audit.ts"
 import type { Caller } from "./Caller.ts"
@@ -40,5 +40,5 @@ export const listTokens = (caller: Caller, options: CallOptions) =>
 export const revokeToken = Effect.fnUntraced(function*(caller: Caller, name: string, options: CallOptions) {
   const { known, tokens } = yield* findAccess(caller)
   const { unconfirmed } = yield* audit(caller, actions.token(name, "revoked"), tokens.revoke(name, options))
-  return { unconfirmed, last: known.isEmpty }
+  return { unconfirmed, last: known.all().every(isSeal) }
 })

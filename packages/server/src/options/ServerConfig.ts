@@ -30,7 +30,7 @@ export interface RedisOptions {
   readonly host?: string | undefined
   /** The port, or 0 for any free one. Default: 6379. */
   readonly port?: number | undefined
-  /** Like `requirepass` in Redis: clients need it, `redisUrl` or a token, on any address. It does not guard HTTP. */
+  /** Like `requirepass` in Redis: clients need it, `redisUrl` or a token, on any address. HTTP then needs a token. */
   readonly password?: string | Redacted.Redacted | undefined
   /** The path of a file with that password. It is read at the start. */
   readonly passwordFile?: string | undefined

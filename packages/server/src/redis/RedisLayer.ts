@@ -1,6 +1,7 @@
 /** Adds Redis' protocol to a node. This module is loaded only with the option `redis`. */
 import { defaultLimits, DistKv, InvalidRequest, type StartError } from "@distkv/core"
 import {
+  accessOf,
   backendFor,
   findNodeCalls,
   followUnshed,
@@ -51,7 +52,7 @@ export const withRedis = <Services>(
     const { maxMemory, policy } = plan
     const container = findContainerMemory(yield* resolveGivenMemory(options))
     const budget = budgetFor(container.limitBytes)
-    const { insecureHttp, insecureRedis = false, rateLimit, settings, tls, trustLoopback } = options
+    const { insecureHttp, insecureRedis = false, rateLimit, settings, tls } = options
     const pieceBytes = Math.min(largestPieceBytes, settings?.limits?.valueBytes ?? defaultLimits.valueBytes)
     if (pieceBytes < leastValueBytes) {
       return yield* new InvalidRequest({ message: `redis needs a limits.valueBytes of at least ${leastValueBytes}` })
@@ -72,10 +73,12 @@ export const withRedis = <Services>(
       Effect.provideService(ReadRedisStatus, () => readStatus())
     )
     const kv = Context.get(services, DistKv)
+    accessOf(kv)!.hasPassword = plan.password !== undefined
     const fork = Effect.runForkWith(yield* Effect.context())
     const backend = backendFor(kv, fork)
     const findBackend = followUnshed(kv, fork)
     const insecure = insecureRedis || insecureHttp
+    const trustLoopback = options.trustLoopback === true && plan.password === undefined
     const gate = yield* openGate(backend, host, { insecure, operatorToken, rateLimit, trustLoopback })
     const logInFor = yield* openLogins(gate, redisPassword, plan.password)
     const stop = {

@@ -4,7 +4,7 @@ import { type LogIn, prefix, quorumTimeoutMs } from "@distkv/redis/internal"
 import { Effect, Redacted, type Scope } from "effect"
 import type { Socket } from "node:net"
 import { Caller } from "../access/Caller.ts"
-import type { Gate, Identified } from "../access/Gate.ts"
+import type { Gate } from "../access/Gate.ts"
 import { hashSecret, isSameSecret, tokenStart } from "../access/Secrets.ts"
 import { Guesses, nameSource } from "./Guesses.ts"
 
@@ -22,8 +22,6 @@ const lockedOut = "the cluster now has a token, so Redis' clients that send no p
   "Set redis.password (DISTKV_REDIS_PASSWORD) and give it to them, or set trustLoopback. " +
   "Clients that use redisUrl are not affected"
 
-const isAnonymous = (caller: Identified): boolean => caller instanceof Caller && caller.via === "loopback"
-
 const askGate = Effect.fnUntraced(function*(gate: Gate, connection: Connection, secret: string | undefined) {
   if (gate.isInDoubt(gate.identify(connection, secret))) {
     yield* Effect.mapError(gate.catchUp("leader", quorumTimeoutMs), ({ message }) => message)
@@ -35,13 +33,13 @@ const askGate = Effect.fnUntraced(function*(gate: Gate, connection: Connection, 
     return `the token ${name} may not write the prefix ${prefix}, which Redis' protocol needs`
   }
   return {
-    isAnonymous: isAnonymous(caller),
+    isAnonymous: caller.via === "loopback",
     isValid: () => caller.ended() === null,
     admit: () => caller.refusal("write") === null
   }
 })
 
-/** The logins of a port with `redis.password`. Only tokens and certificates can need a quorum. */
+/** The logins of a port with `redis.password`, whose gate admits no loopback. Only the gate can need a quorum. */
 class PasswordLogins {
   readonly #gate: Gate
   readonly #hash: string
@@ -56,26 +54,16 @@ class PasswordLogins {
 
   check(connection: Connection, secret: string | undefined): Verdict {
     const isRight = secret !== undefined && isSameSecret(hashSecret(secret), this.#hash)
-    const caller = this.#gate.identify(connection, secret)
-    const isToken = caller instanceof Caller && !isAnonymous(caller)
-    if (secret === undefined || (isToken && !isRight)) return this.#askGate(connection, secret)
+    const isToken = this.#gate.identify(connection, secret) instanceof Caller
+    if (secret === undefined || (isToken && !isRight)) return askGate(this.#gate, connection, secret)
     const [source, now] = [nameSource(connection.remoteAddress ?? ""), performance.now()]
     const waitMs = this.#guesses.count(source, !isRight, now)
     const verdict: Verdict = isRight
       ? Effect.succeed(passwordPermit)
       : secret.startsWith(tokenStart)
-      ? this.#askGate(connection, secret)
+      ? askGate(this.#gate, connection, secret)
       : Effect.succeed(wrongPassword)
     return waitMs === 0 ? verdict : Effect.andThen(this.#warn(source, now), Effect.delay(verdict, waitMs))
-  }
-
-  /** The gate may admit a caller for its address alone, which the password rules out. */
-  #askGate(connection: Connection, secret: string | undefined): Verdict {
-    if (isAnonymous(this.#gate.identify(connection, secret))) return Effect.succeed(wrongPassword)
-    return Effect.map(
-      askGate(this.#gate, connection, secret),
-      (verdict) => typeof verdict !== "string" && verdict.isAnonymous ? wrongPassword : verdict
-    )
   }
 
   #warn(source: string, now: number): Effect.Effect<void> {

@@ -84,14 +84,14 @@ const runNode = Effect.scoped(Effect.gen(function*() {
   yield* Scope.provide(serveTrusted(kv, channel), serving)
   serveStats(data.stats, Context.get(built, transportKey).stats)
   const http = Context.getOrUndefined(built, httpServerKey)
-  const { known, leastTtlMs, maxValueBytes } = accessOf(kv)!
+  const { hasPassword, known, leastTtlMs, maxValueBytes } = accessOf(kv)!
   const sendTokens = (): void => post({ _tag: "Tokens", tokens: known.all() })
   known.onChange(sendTokens)
   sendTokens()
   answerAccess = serveAccess(kv)
   const address = http && { host: http.host, port: http.port, url: http.url }
   const { nodeId } = findNodeCalls(kv)!.summary()
-  post({ _tag: "Started", node: { nodeId, limits: { leastTtlMs, maxValueBytes }, http: address } })
+  post({ _tag: "Started", node: { nodeId, limits: { hasPassword, leastTtlMs, maxValueBytes }, http: address } })
   post({ _tag: "Stopped", failure: findFailure(yield* Effect.exit(kv.stopped)) })
   return yield* Effect.never
 }))

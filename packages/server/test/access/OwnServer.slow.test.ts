@@ -30,9 +30,9 @@ const wrappers: Readonly<Record<string, (kv: Service) => Service>> = {
 const connect = (url: string, token?: string) =>
   Effect.map(Layer.build(Layer.fresh(RemoteDistKv.layer({ endpoints: [url], token }))), Context.get(DistKv))
 
-const serve = Effect.fnUntraced(function*(kv: Service) {
+const serve = Effect.fnUntraced(function*(kv: Service, trustLoopback = false) {
   const logged: Array<string> = []
-  const options = { ...anyPort, drainTimeout: 0, etcd: true, operatorToken: Redacted.make(operator) }
+  const options = { ...anyPort, trustLoopback, drainTimeout: 0, etcd: true, operatorToken: Redacted.make(operator) }
   const layer = Layer.provide(HttpServer.layerBound(options), [Layer.succeed(DistKv, kv), logInto(logged)])
   const { url } = Context.get(yield* Layer.build(Layer.fresh(layer)), HttpServer)
   const { tokens } = yield* DistKvClient.make({ endpoints: [url], token: operator })
@@ -68,7 +68,7 @@ describe.each([false, true])("with thread: %s", (thread) => {
     (name) =>
       Effect.gen(function*() {
         const { kv, tokens } = yield* startOne(thread)
-        const { ask, clientOf, logged } = yield* serve(wrappers[name]!(kv))
+        const { ask, clientOf } = yield* serve(wrappers[name]!(kv))
         const anonymous = yield* clientOf()
         yield* anonymous.set("shop/open", "yes", { timeout })
         assert.strictEqual(yield* ask(null, "PUT /v1/kv/payroll", 1), 200)
@@ -87,8 +87,7 @@ describe.each([false, true])("with thread: %s", (thread) => {
 
         yield* tokens.revoke("shop", { timeout })
         assert.strictEqual(yield* ask(shop, "GET /v1/kv/shop/open"), 401)
-        assert.strictEqual(yield* ask(null, "GET /v1/kv/payroll"), 200)
-        assert.notInclude(logged.join(), "knows no tokens")
+        assert.strictEqual(yield* ask(null, "GET /v1/kv/payroll"), 401)
       }),
     limitMs
   )
@@ -208,19 +207,42 @@ it.live("it tells apart the nodes of two clusters that have the same id", () =>
     assert.strictEqual(yield* (yield* serve(copyMembers(open))).ask(null, "PUT /v1/kv/a", 1), 200)
   }), limitMs)
 
-// fails-with: hides-that-it-knows-no-tokens
+// fails-with: server-without-a-node-is-open
 it.live(
-  "over a client of another process, it serves loopback, and warns that it knows no tokens",
+  "over a client of another process, it serves loopback only if that is trusted",
   () =>
     Effect.gen(function*() {
       const node = yield* startNode(yield* temporaryDirectory, ["--bootstrap", "--trust-loopback"])
       yield* node.serves
       const client = yield* DistKvClient.make({ endpoints: [node.ready.http] })
       const { token } = yield* client.tokens.create({ name: "shop", role: "read" }, { timeout })
-      const { ask, logged } = yield* serve(yield* connect(node.ready.http))
+      const remote = yield* connect(node.ready.http)
+      const closed = yield* serve(remote)
+      yield* once("it refuses loopback", closed.ask(null, "PUT /v1/kv/a", 1), (code) => code === 401)
+      const { ask } = yield* serve(remote, true)
       yield* once("it serves loopback", ask(null, "PUT /v1/kv/a", 1), (code) => code === 200)
       assert.strictEqual(yield* ask(Redacted.value(token), "GET /v1/kv/a"), 401)
-      assert.lengthOf(logged.filter((line) => line.includes("knows no tokens")), 1)
+    }),
+  limitMs
+)
+
+// fails-with: password-leaves-loopback-open
+it.live.each([false, true])(
+  "a password for Redis closes the loopback of each server (thread: %s)",
+  (thread) =>
+    Effect.gen(function*() {
+      const redis = { port: 0, password: "sesame" }
+      const layer = ServerLayer.layer({ ...inThread(yield* temporaryDirectory), thread, redis })
+      const services = yield* Layer.build(Layer.provide(layer, logInto([])))
+      yield* Effect.provide(awaitReady({ timeout }), services)
+      const refused = yield* send(Context.get(services, HttpServer).url, null, "GET /v1/snapshot")
+      assert.strictEqual(refused.status, 401)
+      assert.match(refused.text, /redis\.password.*trustLoopback/)
+      const kv = Context.get(services, DistKv)
+      const [closed, trusting] = [yield* serve(kv), yield* serve(kv, true)]
+      yield* once("the operator is served", closed.ask(operator, "GET /v1/kv"), (code) => code === 200)
+      assert.strictEqual(yield* closed.ask(null, "GET /v1/kv"), 401)
+      yield* once("trusted loopback is served", trusting.ask(null, "GET /v1/kv"), (code) => code === 200)
     }),
   limitMs
 )

@@ -1,6 +1,7 @@
 /** Tokens from their creation to their end, and what they own. */
 import { RemoteDistKv } from "@distkv/client"
 import { DistKv, Op } from "@distkv/core"
+import { seal } from "@distkv/core/internal"
 import { assert, describe, it, vi } from "@effect/vitest"
 import { Effect, Fiber, Redacted, Stream } from "effect"
 import { RateLimit } from "../../src/access/RateLimit.ts"
@@ -28,8 +29,9 @@ const fake = (what: "Date" | "performance") =>
   Effect.acquireRelease(Effect.sync(() => vi.useFakeTimers({ toFake: [what] })), () => Effect.sync(vi.useRealTimers))
 
 describe("loopback", () => {
-  it.live("needs a token for as long as one exists", () =>
+  it.live("needs a token once one has existed", () =>
     onGuarded(function*({ ask, create, port, tokens }) {
+      assert.strictEqual(yield* tagOf(tokens.revoke("a")), "NotFound")
       const watch = yield* watching(port, "Authorization: Basic Zm9yOnByb3h5")
       assert.strictEqual((yield* ask("dkv_unknown", "GET /v1/kv")).status, 401)
       assert.strictEqual((yield* ask("dkv_operator_other", "GET /v1/kv")).status, 200)
@@ -41,7 +43,13 @@ describe("loopback", () => {
       assert.strictEqual((yield* ask("dkv_operator_other", "GET /v1/kv")).status, 401)
       assert.strictEqual((yield* exchange(port, "GET /v1/kv", [bearer(token), "Host: kv.example"])).status, 200)
       assert.isTrue((yield* tokens.revoke("a")).last)
-      assert.strictEqual((yield* ask(null, "GET /v1/kv")).status, 200)
+      const refused = yield* ask(null, "GET /v1/kv")
+      assert.strictEqual(refused.status, 401)
+      assert.include(refused.text, "trustLoopback")
+      assert.isEmpty(yield* tokens.list())
+      assert.strictEqual(yield* tagOf(tokens.revoke(seal.name)), "NotFound")
+      assert.include((yield* Effect.flip(tokens.create({ name: seal.name, role: "read" }))).message, "reserved")
+      assert.strictEqual((yield* ask(yield* create("a", "read"), "GET /v1/kv")).status, 200)
     }))
 
   it.live("can be trusted, but not its web pages, and a token still has only its own rights", () =>

@@ -35,8 +35,7 @@ export const serving = <A, E>(
       server,
       ask: (line, headers, content) => exchange(server.port, line, headers, content)
     }))).pipe(
-      // A server warns that this store has no node.
-      Effect.provide(Layer.provide(HttpServer.layerBound({ port: 0, ...options }), [
+      Effect.provide(Layer.provide(HttpServer.layerBound({ port: 0, trustLoopback: true, ...options }), [
         fakeLayer(store, replaced),
         Layer.succeed(References.MinimumLogLevel, "Error")
       ]))

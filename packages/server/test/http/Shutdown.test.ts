@@ -133,10 +133,10 @@ describe("closing", () => {
     Effect.gen(function*() {
       const store = new FakeStore()
       const port = yield* Effect.map(HttpServer, (server) => server.port).pipe(
-        Effect.provide(HttpServer.layerBound({ port: 0 }).pipe(Layer.provide(fakeLayer(store))))
+        Effect.provide(HttpServer.layerBound({ port: 0, trustLoopback: true }).pipe(Layer.provide(fakeLayer(store))))
       )
       const reply = yield* exchange(port, "GET /livez").pipe(
-        Effect.provide(HttpServer.layerBound({ port }).pipe(Layer.provide(fakeLayer(store))))
+        Effect.provide(HttpServer.layerBound({ port, trustLoopback: true }).pipe(Layer.provide(fakeLayer(store))))
       )
       assert.strictEqual(reply.status, 200)
     }))
@@ -162,7 +162,7 @@ describe("starting", () => {
       assert.strictEqual((yield* exchange(listener.port, "GET /livez")).body, "ok\n", "nobody shall end it for that")
       const scope = yield* Scope.make()
       yield* Layer.buildWithScope(
-        HttpServer.layer().pipe(
+        HttpServer.layer({ trustLoopback: true }).pipe(
           Layer.provide(fakeLayer(new FakeStore())),
           Layer.provide(Layer.succeed(HttpListener, listener))
         ),
@@ -187,7 +187,7 @@ describe("starting", () => {
             })
           )
         }),
-        HttpServer.layerBound({ port: 0 }).pipe(Layer.provideMerge(fakeLayer(new FakeStore())))
+        HttpServer.layerBound({ port: 0, trustLoopback: true }).pipe(Layer.provideMerge(fakeLayer(new FakeStore())))
       )
       assert.strictEqual(one.body, "one")
     }))

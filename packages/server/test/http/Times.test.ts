@@ -6,7 +6,7 @@ import type { Setup } from "./Harness.ts"
 
 const start = (options: Setup) =>
   Effect.scoped(Layer.build(
-    HttpServer.layerBound({ port: 0, ...options }).pipe(Layer.provide(fakeLayer(new FakeStore())))
+    HttpServer.layerBound({ port: 0, trustLoopback: true, ...options }).pipe(Layer.provide(fakeLayer(new FakeStore())))
   ))
 
 const refused: ReadonlyArray<Setup> = [

@@ -24,6 +24,8 @@ export interface Access {
   readonly maxValueBytes: number
   /** The shortest time to live that the node grants to a lease. */
   readonly leastTtlMs: number
+  /** True if the user has given this node a password for Redis. The server that adds that protocol sets it. */
+  hasPassword: boolean
   /** Raises the cluster to the level of this program. Like the calls on tokens, it is only for admins. */
   readonly finishUpgrade: (options?: CallOptions) => Effect.Effect<void, ReadError>
 }
@@ -42,6 +44,7 @@ export const addAccess = (
     tokens: makeTokenCalls(node, calls),
     maxValueBytes: node.state.parts.limits.valueBytes,
     leastTtlMs: leastTtl(node),
+    hasPassword: false,
     known,
     finishUpgrade: (options) => finishUpgrade(node, options),
     ownership: (owner) => new Ownership(node, calls, renewals, owner),

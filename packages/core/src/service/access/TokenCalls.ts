@@ -2,14 +2,13 @@
 import { Duration, Effect, Exit } from "effect"
 import type { CallOptions } from "../../DistKv.ts"
 import { InvalidRequest, NotFound, type ReadError, type WriteError } from "../../DistKvError.ts"
-import type { Command } from "../../domain/Command.ts"
 import type { NodeId } from "../../domain/Identity.ts"
 import type { MemberReport } from "../../domain/MemberReport.ts"
 import { flawOfRights, type Rights } from "../../domain/Rights.ts"
-import { isToken, isTokenName, maxTokens, type Token, tokenNameRule } from "../../domain/Token.ts"
+import { isSeal, isToken, isTokenName, maxTokens, seal, type Token, tokenNameRule } from "../../domain/Token.ts"
 import type { RaftNode } from "../../node/RaftNode.ts"
 import { refusedOutcome } from "../../requests/Answers.ts"
-import { invalid } from "../../requests/Checks.ts"
+import { type Checked, invalid } from "../../requests/Checks.ts"
 import { deadlineOf, demandOf } from "../../requests/Requests.ts"
 import type { Calls } from "../Calls.ts"
 import { awaitFloor } from "../FloorWait.ts"
@@ -65,30 +64,49 @@ const created = (name: string): ToResult<void> => (outcome, record) => {
   }
 }
 
+/** Another revocation may have created the seal, and a cluster with no room for it has other tokens left. */
+const sealed: ToResult<void> = (outcome, record) =>
+  ["Done", "CompareFailed", "TooManyEntries"].includes(outcome._tag) ? Exit.void : refusedOutcome(outcome, record)
+
+const noSuchToken = (name: string): NotFound => new NotFound({ message: `there is no token named ${name}` })
+
 const revoked = (name: string): ToResult<void, NotFound> => (outcome, record) => {
   if (outcome._tag !== "Deleted") return refusedOutcome(outcome, record)
-  return outcome.deleted > 0 ? Exit.void : Exit.fail(new NotFound({ message: `there is no token named ${name}` }))
+  return outcome.deleted > 0 ? Exit.void : Exit.fail(noSuchToken(name))
 }
 
 const badName = `the name of a token must have ${tokenNameRule}`
 
 export const makeTokenCalls = (node: RaftNode, calls: Calls): TokenCalls => {
   const { machine, parts } = node.state
-  const change = <E>(command: Command, options: CallOptions | undefined, toResult: ToResult<void, E>) =>
-    Effect.flatMap(
-      awaitFloor(node, deadlineOf("call", options)),
-      (left) => Effect.andThen(calls.write(command, left, toResult), awaitReplication(node, parts.clock() + left))
+  const read = (timeoutMs: Checked<number>): Effect.Effect<ReadonlyArray<Token>, ReadError> =>
+    calls.read(demandOf({}), timeoutMs, () => Exit.succeed(machine.tables.tokens.all()))
+  const create = (token: Token, left: number): Effect.Effect<TokenChange, WriteError> =>
+    Effect.andThen(
+      calls.write({ _tag: "CreateToken", token }, left, created(token.name)),
+      awaitReplication(node, parts.clock() + left)
     )
+  const revoke = Effect.fnUntraced(function*(name: string, left: number) {
+    const deadline = parts.clock() + left
+    const findLeft = (): number => Math.max(1, deadline - parts.clock())
+    const tokens = yield* read(left)
+    // A mistyped name must not close a cluster that has never had a token.
+    if (!tokens.some((token) => token.name === name && !isSeal(token))) return yield* noSuchToken(name)
+    if (!tokens.some(isSeal)) yield* calls.write({ _tag: "CreateToken", token: seal }, findLeft(), sealed)
+    yield* calls.write({ _tag: "RevokeToken", name }, findLeft(), revoked(name))
+    return yield* awaitReplication(node, deadline)
+  })
+  const begin = (options: CallOptions | undefined) => awaitFloor(node, deadlineOf("call", options))
   return {
     create: (token, options) => {
+      if (token.name === seal.name) return Effect.fail(invalid(`the name ${seal.name} is reserved: choose another`))
       const flaw = isTokenName(token.name) ? flawOfRights(token) : badName
       return flaw === null && isToken(token)
-        ? change({ _tag: "CreateToken", token }, options, created(token.name))
+        ? Effect.flatMap(begin(options), (left) => create(token, left))
         : Effect.fail(invalid(flaw ?? "a token must have a SHA-256 hash, and end before the year 10000"))
     },
     revoke: (name, options) =>
-      isTokenName(name) ? change({ _tag: "RevokeToken", name }, options, revoked(name)) : Effect.fail(invalid(badName)),
-    list: (options) =>
-      calls.read(demandOf({}), deadlineOf("call", options), () => Exit.succeed(machine.tables.tokens.all()))
+      isTokenName(name) ? Effect.flatMap(begin(options), (left) => revoke(name, left)) : Effect.fail(invalid(badName)),
+    list: (options) => Effect.map(read(deadlineOf("call", options)), (all) => all.filter((token) => !isSeal(token)))
   }
 }

@@ -1,7 +1,7 @@
 /** Adds a token, unless its name is taken or there are too many. The payload is the token. */
 import type { CommandOf } from "../../domain/Command.ts"
 import { recordHeaderBytes } from "../../domain/LogEntry.ts"
-import { maxTokens } from "../../domain/Token.ts"
+import { isSeal, maxTokens } from "../../domain/Token.ts"
 import { newRecord } from "../../formats/RecordHeader.ts"
 import { putToken, readToken, tokenBytes } from "../../formats/TokenCodec.ts"
 import { type Definition, ordinary } from "./Definition.ts"
@@ -23,5 +23,8 @@ export const createToken: Definition<CommandOf<"CreateToken">> = {
     if (!tokens.create(applied + 1, token)) return nothing({ _tag: "CompareFailed", revision, current: null })
     tokenChanges.applied()
     return nothing({ _tag: "Done", revision })
-  }
+  },
+
+  // A revocation needs the seal, and must work on a full disk.
+  freesSpaceWith: ({ token }) => isSeal(token)
 }

@@ -18,6 +18,8 @@ const RequireAdmin = HttpRouter.middleware(Effect.gen(function*() {
     )
 })).layer
 
-export const Dashboard = DistKvDashboard.layer("/admin/jobs").pipe(Layer.provide(RequireAdmin))
+export const Dashboard = DistKvDashboard.layer("/admin/jobs", { authorize: () => true }).pipe(
+  Layer.provide(RequireAdmin)
+)
 
 export const Metrics = PrometheusMetrics.layerHttp().pipe(Layer.provide([DistKvMetrics.layer(), RequireAdmin]))

@@ -26,6 +26,6 @@ it.each([false, true])("the dashboard and the metrics count embedded calls (thre
   const page = await (await fetch(`${kv.url}/metrics`)).text()
   assert.include(page, `distkv_kv_call_duration_seconds_count{op="write"} ${sum(calls.write)}\n`)
   assert.isAbove(Number(/^distkv_kv_call_duration_seconds_sum\{op="write"\} (.*)$/m.exec(page)?.[1]), 0)
-  const mounted: Counters = await ask(kv.dashboard(), "GET dashboard/counters")
+  const mounted: Counters = await ask(kv.dashboard({ authorize: () => true }), "GET dashboard/counters")
   assert.deepStrictEqual(mounted.calls.write, calls.write)
 }, 60_000)

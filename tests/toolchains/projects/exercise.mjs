@@ -22,7 +22,7 @@ const use = async ({ DistKvError, Guard, Op }, kv, key) => {
   await schedule.close()
   const ask = async (query) => {
     const request = new Request(`http://127.0.0.1/admin${query}`, { headers: { "distkv-dashboard": "1" } })
-    return await (await kv.dashboard({ access: "read" }).fetch(request)).text()
+    return await (await kv.dashboard({ authorize: () => true, access: "read" }).fetch(request)).text()
   }
   check((await ask("")).includes("data-mount"), "the dashboard can be mounted")
   check(await ask(`?api=v1/kv&key=${key}`) === "hi", "it shows a key")

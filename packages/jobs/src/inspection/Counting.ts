@@ -77,9 +77,10 @@ const sampleReady = Effect.fnUntraced(function*(
 })
 
 export const summarizeQueue = Effect.fnUntraced(function*(
-  queue: StoredQueue
+  queue: StoredQueue,
+  given?: ReadyRanges
 ): Effect.fn.Return<QueueSummary, ServiceError> {
-  const ranges = yield* readRanges(queue)
+  const ranges = given ?? (yield* readRanges(queue))
   const { atRevision, now } = ranges
   const { entries: claims } = yield* queue.kv.list({ prefix: queue.claim, limit: sampled.claims, atRevision })
   const { entries: [pause] } = yield* queue.kv.getMany([queue.paused], { atRevision })

@@ -48,14 +48,22 @@ export const forget = Effect.fnUntraced(function*(
 /** `gone`: the element has been retried, dropped or offered again meanwhile. */
 export type Resolution = "done" | "gone" | "damaged"
 
-/** `retry` makes the element ready, with all its attempts. `drop` deletes it, so that its id can be offered again. */
-export const resolveFailed = Effect.fnUntraced(function*(queue: StoredQueue, handle: string, action: "retry" | "drop") {
+/**
+ * `retry` makes the element ready, with all its attempts. `drop` deletes it, so that its id can be offered again. An
+ * element that has failed after `untilRevision` counts as gone.
+ */
+export const resolveFailed = Effect.fnUntraced(function*(
+  queue: StoredQueue,
+  handle: string,
+  action: "retry" | "drop",
+  untilRevision: number = Infinity
+) {
   const id = idIn(handle)
   const { entries: [failed, element] } = yield* queue.kv.getMany([
     `${queue.settled}failed/${handle}`,
     queue.element + id
   ])
-  if (failed == null) return "gone" satisfies Resolution
+  if (failed == null || failed.modRevision > untilRevision) return "gone" satisfies Resolution
   // A foreign key must not take an element with it that only has the same id.
   const isOwn = element != null && `${textOf(element.value)}/${id}` === `failed/${handle}`
   const then: Array<Op> = [Op.delete(failed.key)]

@@ -6,8 +6,9 @@ import { makeScheduleControls } from "../cron/Controls.ts"
 import { cancelJob, endDelay } from "../inspection/Changing.ts"
 import { type StoredJob, toFailedPrefix } from "../inspection/Describing.ts"
 import { listJobs } from "../inspection/Listing.ts"
-import { readEntries } from "../inspection/Lookup.ts"
+import { findReady, readEntries } from "../inspection/Lookup.ts"
 import type { JobState } from "../inspection/ManagementCalls.ts"
+import { readRanges, type ReadyRanges } from "../inspection/ReadyRanges.ts"
 import { resolveFailed } from "../inspection/Settled.ts"
 import { setPaused } from "../Pausing.ts"
 import { type NamedQueue, toSegment } from "./Queues.ts"
@@ -55,6 +56,9 @@ export const actOnJob = (
   running: boolean
 ): Effect.Effect<Resolution, ServiceError> => actOnSegment(queue, action, toSegment(id), running)
 
+/** The cursor with which an action on all jobs reaches only those that were in their state at this moment. */
+export const toFirstCursor = ({ atRevision, now }: ReadyRanges): string => `${atRevision}.${Math.floor(now)}:`
+
 const actOnPage = Effect.fnUntraced(function*(
   queue: NamedQueue,
   action: JobAction,
@@ -65,26 +69,32 @@ const actOnPage = Effect.fnUntraced(function*(
   if (state === undefined) {
     return yield* refuse(`${action} applies only to jobs that are ${statesOf[action].join(" or ")}`)
   }
-  const [, revision, after] = /^(\d+):(.+)$/s.exec(cursor ?? "") ?? []
-  if (cursor !== undefined && after === undefined) return yield* refuse("after must be the next of an earlier step")
-  const began = Number(revision ?? (yield* queue.kv.getMany([queue.paused])).revision)
-  const act = Effect.fnUntraced(function*({ key }: StoredJob): Effect.fn.Return<Resolution, ServiceError> {
+  const start = cursor ?? toFirstCursor(yield* readRanges(queue))
+  const [, revision, time, after] = /^(\d+)\.(\d+):(.+)?$/s.exec(start) ?? []
+  if (revision === undefined) {
+    return yield* refuse("after must be the cutOff of a queue, or the next of an earlier step")
+  }
+  const began = Number(revision)
+  const act = Effect.fnUntraced(function*({ job, key }: StoredJob): Effect.fn.Return<Resolution, ServiceError> {
     if (action === "retry" || action === "drop") {
-      return yield* resolveFailed(queue, key.slice(toFailedPrefix(queue).length), action)
+      return yield* resolveFailed(queue, key.slice(toFailedPrefix(queue).length), action, began)
     }
-    const { claim, unfinished } = yield* readEntries(queue, idIn(key))
-    const isNewer = [claim, unfinished].some((entry) => entry !== null && entry.modRevision > began)
+    // A delayed job becomes a waiting one without a write.
+    if (state === "waiting" && (job.times.dueAt ?? 0) > Number(time)) return "gone"
+    const { claim, revision: current, unfinished } = yield* readEntries(queue, idIn(key))
+    const ready = unfinished && (yield* findReady(queue, unfinished, current))
+    const isNewer = [claim, unfinished, ready].some((entry) => entry !== null && entry.modRevision > began)
     return isNewer ? "gone" : yield* actOnSegment(queue, action, idIn(key), state === "running")
   })
   const { jobs, next } = yield* listJobs(queue, state, { after, limit: jobsPerStep })
-  const result = { done: 0, gone: 0, damaged: 0, next: next && `${began}:${next}` }
+  const result = { done: 0, gone: 0, damaged: 0, next: next && `${revision}.${time}:${next}` }
   for (const resolution of yield* forEachCommit(jobs, act, 16)) result[resolution]++
   return result
 })
 
 /**
- * One step of an action on all jobs in a state. It leaves out the jobs that were added or have failed since the first
- * step, so that none uses up its attempts by being run again and again. The cursor carries that step's revision.
+ * One step of an action on all jobs in a state. It leaves out the jobs that have entered it since the cursor's moment,
+ * by default that of the first step. So it takes no more than were shown, and runs none again and again.
  */
 export const actOnJobs: typeof actOnPage = (queue, action, state, cursor) =>
   withSeveralCommits(queue.kv, (kv) => actOnPage({ ...queue, kv }, action, state, cursor))

@@ -4,6 +4,7 @@
  */
 export { type ActivityReport, readActivity } from "../inspection/Activity.ts"
 export { isStored, summarizeQueue } from "../inspection/Counting.ts"
+export { readRanges } from "../inspection/ReadyRanges.ts"
 export { resolveFailed } from "../inspection/Settled.ts"
 export * from "./Actions.ts"
 export { listFailed } from "./FailedElements.ts"

@@ -4,6 +4,11 @@ import type { Abortable, Duration } from "./Keys.ts"
 /** The options of `dashboard`. */
 export interface DashboardOptions {
   /**
+   * Decides on each request, and only true admits it. It gets the request that the dashboard was given, so declare its
+   * parameter with that type. Behind a login of your own, pass `() => true`.
+   */
+  authorize(request: { readonly headers: object }): boolean | Promise<boolean>
+  /**
    * `"jobs"` shows and manages queues and schedules, and shows no other keys. `"read"` shows all keys too, and changes
    * nothing. `"admin"` shows and changes both. Only these two show single keys of Redis, and the arguments of its slow
    * commands. Default: `"jobs"`.
@@ -15,7 +20,7 @@ export interface DashboardOptions {
   readonly stuckAfter?: Duration | undefined
 }
 
-/** A handler for Node's request and response, as in Express. It has no login, so mount it behind yours. */
+/** A handler for Node's request and response, as in Express. */
 export interface Dashboard {
   (request: { readonly headers: object }, response: { statusCode: number }): void
   /** The same for Hono, Next.js and other servers that use `Request` and `Response`. */

@@ -290,8 +290,8 @@ export interface DistKv extends AsyncDisposable {
     (options: MetricsOptions): Promise<string>
     (options?: Keys.Abortable): Promise<NodeMetrics>
   }
-  /** The web UI for jobs, to mount behind your own login: `app.use("/admin/jobs", requireAdmin, kv.dashboard())`. */
-  readonly dashboard: (options?: DashboardOptions) => Dashboard
+  /** The web UI for jobs: `app.use("/admin/jobs", kv.dashboard({ authorize: (request) => isAdmin(request) }))`. */
+  readonly dashboard: (options: DashboardOptions) => Dashboard
   /** Waits until the node can serve. Fails if it has stopped, or if its cluster refuses it. */
   readonly awaitReady: (options?: ReadyOptions) => Promise<void>
   /** Adds this node, which must not belong to a cluster yet, to the cluster of the node at `address`. */

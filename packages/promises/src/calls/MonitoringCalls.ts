@@ -19,7 +19,7 @@ const makeDashboardCall = (kv: Service, runner: Runner): DistKv["dashboard"] => 
     // `serve` turns its own errors into replies, so only a closed store fails.
     return exit._tag === "Success" ? exit.value : code.closedReply
   }
-  return (given = {}): Dashboard => {
+  return (given): Dashboard => {
     const options = orThrow(checkMountOptions(given))
     const handle = (request: IncomingMessage, response: ServerResponse): void => {
       if (typeof (response as Partial<ServerResponse> | undefined)?.writeHead !== "function") {

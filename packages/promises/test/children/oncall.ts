@@ -74,8 +74,8 @@ const requireAdmin: express.RequestHandler = (req, res, next) =>
 const server = express()
   .use(express.json())
   .get("/login", (_, res) => res.cookie("user", "admin").redirect("/admin/jobs"))
-  .use("/admin/jobs", requireAdmin, kv.dashboard({ stuckAfter: "10s" }))
-  .use("/admin/store", requireAdmin, kv.dashboard({ access: "admin" }))
+  .use("/admin/jobs", requireAdmin, kv.dashboard({ authorize: () => true, stuckAfter: "10s" }))
+  .use("/admin/store", requireAdmin, kv.dashboard({ authorize: () => true, access: "admin" }))
   .get("/metrics", (_, res) => kv.metrics({ format: "prometheus" }).then((text) => res.type("text").send(text)))
   .post(
     "/test/:name",

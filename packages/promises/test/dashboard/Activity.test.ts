@@ -12,7 +12,7 @@ it("counts attempts and waits without a write of its own, and deletes old counts
   await kv.advanceTime("5m")
   mails.work(({ data }) => assert.isTrue(data))
   await expect.poll(() => mails.counts(), patiently).toMatchObject({ failed: 1 })
-  const { queues: [sums] } = await ask(kv.dashboard(), "GET dashboard/queues/activity")
+  const { queues: [sums] } = await ask(kv.dashboard({ authorize: () => true }), "GET dashboard/queues/activity")
   assert.include(sums, { name: "shop/mails", completed: 2, failed: 1 })
   assert.closeTo(sums.waitedMs / 3, 330_000, 30_000)
   assert.include(
@@ -34,7 +34,8 @@ it("counts the jobs of many queues in a limited number of entries", async () => 
     await new Promise((resolve) => kv.queue(`q${n}`).work(resolve))
   }
   const countAll = async () => {
-    const minutes: Array<{ completed: number }> = (await ask(kv.dashboard(), "GET dashboard/queues/activity")).minutes
+    const minutes: Array<{ completed: number }> =
+      (await ask(kv.dashboard({ authorize: () => true }), "GET dashboard/queues/activity")).minutes
     return minutes.reduce((sum, { completed }) => sum + completed, 0)
   }
   await expect.poll(countAll, patiently).toBe(140)
@@ -49,9 +50,11 @@ it("runs all delayed jobs once, although they fail and are delayed again", async
   let runs = 0
   mails.work(() => assert.fail(String(runs++)), { concurrency: 50 })
   for (let after: string | null = ""; after !== null && runs <= 120;) {
-    after =
-      (await ask(kv.dashboard(), `POST dashboard/queues/run-now&name=mails&all=delayed${after && `&after=${after}`}`))
-        .next
+    after = (await ask(
+      kv.dashboard({ authorize: () => true }),
+      `POST dashboard/queues/run-now&name=mails&all=delayed${after && `&after=${after}`}`
+    ))
+      .next
     await expect.poll(() => mails.counts(), patiently).toMatchObject({ delayed: 120 })
   }
   assert.strictEqual(runs, 120)

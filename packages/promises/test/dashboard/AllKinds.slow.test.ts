@@ -9,7 +9,7 @@ const patiently = { timeout: 60_000 }
 forEachKind((store) =>
   it("serves jobs, metrics, the cluster, keys and watches", async () => {
     const kv = store()
-    const [mails, dashboard] = [kv.queue("mails"), kv.dashboard({ access: "admin" })]
+    const [mails, dashboard] = [kv.queue("mails"), kv.dashboard({ authorize: () => true, access: "admin" })]
     await ask(dashboard, "POST dashboard/queues/pause&name=mails")
     await Promise.all(Array.from({ length: 30 }, (_, n) => mails.add(n)))
     mails.work(() => kv.increment("sent"), { concurrency: 8 })
@@ -33,7 +33,10 @@ forEachKind((store) =>
     }
     assert.include(seen, '"changes"')
     assert.lengthOf((await kv.get("a b"))!.text(), 200_000)
-    assert.lengthOf(await (await send(kv.dashboard({ access: "read" }), "GET v1/kv&key=a+b")).text(), 200_000)
+    assert.lengthOf(
+      await (await send(kv.dashboard({ authorize: () => true, access: "read" }), "GET v1/kv&key=a+b")).text(),
+      200_000
+    )
   })
 )
 
@@ -57,5 +60,8 @@ it("a token for one queue completes its jobs without the charts, and gets the no
     assert.strictEqual(await mails.result(id), 1)
   }
   assert.match(await kv.metrics({ format: "prometheus" }), /^distkv_raft_has_leader 1.*^distkv_jobs_readable 0/ms)
-  assert.strictEqual((await send(kv.dashboard({ access: "admin" }), "GET v1/kv&key=other")).status, 403)
+  assert.strictEqual(
+    (await send(kv.dashboard({ authorize: () => true, access: "admin" }), "GET v1/kv&key=other")).status,
+    403
+  )
 })

@@ -9,7 +9,7 @@ it.each([false, true])("a follower's dashboard has the leader's report, and late
   const { members, nodeId } = await leader.status()
   const join = members.map(({ address }) => address)
   const follower = await openForTest({ ...common, dataDir: makeDirectory(), join, expect: 1, thread })
-  const dashboard = follower.dashboard()
+  const dashboard = follower.dashboard({ authorize: () => true })
   await expect.poll(() => ask(dashboard, "GET v1/cluster"), { timeout: 10_000 })
     .toMatchObject({ leader: nodeId, failureTolerance: 0 })
   expect(await ask(dashboard, "GET dashboard/counters")).toHaveProperty("calls.write")

@@ -38,9 +38,12 @@ describe.each(["disk", "thread", "attached", "frames", "HTTP"])("%s", (kind) => 
       : node
     onTestFinished(() => kv.close())
     await useRedis(node)
-    await expectNames(() => ask(kv.dashboard(), route), false)
-    await expectNames(() => ask(kv.dashboard({ access: "read" }), route), true)
-    assert.isAbove(Math.max(...(await ask(kv.dashboard(), "GET dashboard/counters")).calls.write), 0)
+    await expectNames(() => ask(kv.dashboard({ authorize: () => true }), route), false)
+    await expectNames(() => ask(kv.dashboard({ authorize: () => true, access: "read" }), route), true)
+    assert.isAbove(
+      Math.max(...(await ask(kv.dashboard({ authorize: () => true }), "GET dashboard/counters")).calls.write),
+      0
+    )
   })
 })
 
@@ -63,5 +66,5 @@ it("a token for some prefixes sees no names, at the node or through a mounted da
   await expectNames(() => request("/dashboard/redis", root), true)
   await expectNames(() => request("/dashboard/redis", token), false)
   await using kv = await connect({ endpoints: [node.url!], token, webSocket: true, logLevel: "none" })
-  await expectNames(() => ask(kv.dashboard({ access: "admin" }), route), false)
+  await expectNames(() => ask(kv.dashboard({ authorize: () => true, access: "admin" }), route), false)
 })

@@ -99,17 +99,19 @@ interface Target {
   readonly state: JobState
   /** Their ids, or the number of all jobs in that state. */
   readonly jobs: ReadonlyArray<string> | number
+  /** The moment at which that number was counted. Jobs that come later are left alone. */
+  readonly cutOff?: string
   /** Follows the verb on the buttons. */
   readonly suffix?: string
 }
 
-const changeJobs = (action: JobAction, { jobs, state }: Target): Change["run"] => async (post) => {
+const changeJobs = (action: JobAction, { cutOff = "", jobs, state }: Target): Change["run"] => async (post) => {
   const sums = { done: 0, gone: 0, damaged: 0 }
   const describe = () => `${words[action].past} ${plural(sums.done, "job")}`
   if (typeof jobs !== "number") {
     for (const id of jobs) sums[await post<Resolution>(action, { id, running: state === "running" || undefined })]++
   } else {
-    for (let after: string | null = ""; after !== null;) {
+    for (let after: string | null = cutOff; after !== null;) {
       const step: BulkResult = await post(action, { all: state, after })
       sums.done += step.done
       sums.damaged += step.damaged

@@ -38,9 +38,15 @@ const toCells = (job: FullJobReport, checkbox: ComponentChildren): Array<Compone
   <JobButtons queue={job.queue} state={job.state} jobs={[job.id]} />
 ]
 
-export const JobList = (
-  { name, state, total }: { readonly name: string; readonly state: JobState; readonly total: number }
-): VNode => {
+interface JobListProps {
+  readonly name: string
+  readonly state: JobState
+  readonly total: number
+  /** The moment at which `total` was counted. */
+  readonly cutOff: string
+}
+
+export const JobList = ({ cutOff, name, state, total }: JobListProps): VNode => {
   const [loaded, pager] = usePages(
     (after, signal) => callQueues<Page<FullJobReport>>("jobs", { name, state, after }, { signal }),
     [name, state]
@@ -66,7 +72,7 @@ export const JobList = (
           </label>
           {chosen.length > 0
             ? <JobButtons queue={name} state={state} jobs={chosen} suffix=" selected" />
-            : <JobButtons queue={name} state={state} jobs={total} suffix={` all ${count(total)}`} />}
+            : <JobButtons queue={name} state={state} jobs={total} cutOff={cutOff} suffix={` all ${count(total)}`} />}
         </div>
       )}
       <Progress of={loaded} />

@@ -36,7 +36,7 @@ const HungHandlers = ({ hung, queue: { name } }: QueueDetails): VNode => (
   </Card>
 )
 
-const Jobs = ({ queue, schedule, wanted }: QueueDetails & { readonly wanted: string }): VNode => {
+const Jobs = ({ cutOff, queue, schedule, wanted }: QueueDetails & { readonly wanted: string }): VNode => {
   const { name, paused } = queue
   const [first] = useState(() => (["failed", "running", "waiting", "delayed"] as const).find((one) => queue[one] > 0))
   const state = jobStates.find((one) => one === wanted) ?? first ?? "waiting"
@@ -52,7 +52,7 @@ const Jobs = ({ queue, schedule, wanted }: QueueDetails & { readonly wanted: str
         </nav>
         {schedule === null && <QueueButtons queue={name} paused={paused} isSchedule={false} />}
       </div>
-      <JobList key={state} name={name} state={state} total={state === "completed" ? 0 : queue[state]} />
+      <JobList key={state} name={name} state={state} cutOff={cutOff} total={state === "completed" ? 0 : queue[state]} />
     </section>
   )
 }

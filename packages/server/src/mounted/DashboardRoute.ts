@@ -10,7 +10,8 @@ import { startDashboard } from "./MountedDashboard.ts"
 import type { MountOptions } from "./MountOptions.ts"
 
 const readRequest = (request: HttpServerRequest.HttpServerRequest): Incoming =>
-  request.source instanceof Request ? readWebRequest(request.source) : {
+  request.source instanceof Request ? { ...readWebRequest(request.source), original: request } : {
+    original: request,
     method: request.method,
     search: /\?(.*)/.exec(request.url)?.[1] ?? "",
     header: (name) => request.headers[name] ?? (name === "host" ? request.headers[":authority"] : undefined),

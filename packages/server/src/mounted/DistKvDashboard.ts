@@ -19,9 +19,9 @@ const mount = Effect.fnUntraced(function*(
 
 /** Mounts the dashboard in an Effect application. */
 export const DistKvDashboard: {
-  /** Adds the dashboard to the router, at this path. It has no login, so provide a middleware with yours. */
+  /** Adds the dashboard to the router, at this path. It serves the requests that `authorize` admits. */
   readonly layer: (
     path: `/${string}`,
-    options?: DashboardOptions
+    options: DashboardOptions
   ) => Layer.Layer<never, InvalidRequest, DistKv | HttpRouter.HttpRouter>
-} = { layer: (path, options = {}) => Layer.effectDiscard(mount(path, options)) }
+} = { layer: (path, options) => Layer.effectDiscard(mount(path, options)) }

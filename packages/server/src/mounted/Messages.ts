@@ -5,6 +5,8 @@ import type { Answer } from "../http/protocol/Answer.ts"
 import { pairsOf } from "../http/protocol/Head.ts"
 
 export interface Incoming {
+  /** The request as the application has passed it. */
+  readonly original: object
   readonly method: string
   /** The part of the URL after `?`. */
   readonly search: string
@@ -32,6 +34,7 @@ export const toReply = ({ body, headers, status }: Answer): Reply => {
 }
 
 export const readNodeRequest = (request: IncomingMessage & { readonly body?: unknown }): Incoming => ({
+  original: request,
   method: request.method ?? "GET",
   search: /\?(.*)/.exec(request.url ?? "")?.[1] ?? "",
   header: (name) =>
@@ -52,6 +55,7 @@ export const writeNodeReply = (response: ServerResponse, { body, headers, status
 export const readWebRequest = (request: Request): Incoming => {
   const { host, search } = new URL(request.url)
   return {
+    original: request,
     method: request.method,
     search: search.slice(1),
     header: (name) => request.headers.get(name) ?? (name === "host" ? host : undefined),

@@ -6,9 +6,13 @@ import {
   InvalidRequest,
   readMillis
 } from "@distkv/core/internal/contract"
+import type { Effect } from "effect"
+import type { HttpServerRequest } from "effect/http/HttpServerRequest"
 
 /** The options of `DistKvDashboard.layer`. */
 export interface DashboardOptions {
+  /** Decides on each request, and only true admits it. Behind a login of your own, pass `() => true`. */
+  readonly authorize: (request: HttpServerRequest) => boolean | Effect.Effect<boolean>
   /**
    * `"jobs"` shows and manages queues and schedules, and shows no other keys. `"read"` shows all keys too, and changes
    * nothing. `"admin"` shows and changes both. Default: `"jobs"`.
@@ -21,6 +25,8 @@ export interface DashboardOptions {
 }
 
 export interface MountOptions {
+  /** Gives its verdict as it is, in a Promise or in an Effect. Callers without types may leave it out. */
+  readonly authorize: ((request: never) => unknown) | undefined
   readonly access: "jobs" | "read" | "admin"
   /** The prefix of the queues. */
   readonly prefix: string
@@ -33,17 +39,22 @@ export const badPrefix = 'prefix must be the prefix of the queues, such as "queu
 
 const refuse = (message: string): InvalidRequest => new InvalidRequest({ message })
 
-export const checkMountOptions = (options: DashboardOptions): Checked<MountOptions> => {
-  if (typeof options !== "object" || options === null) return refuse("dashboard needs an object of options, or none")
+export const checkMountOptions = (
+  options: Omit<DashboardOptions, "authorize"> & Partial<Pick<MountOptions, "authorize">> = {}
+): Checked<MountOptions> => {
+  if (typeof options !== "object" || options === null) return refuse("dashboard needs an object of options")
   if ("headers" in options) return refuse("mount the result of kv.dashboard(), with its parentheses")
-  const unknown = findUnknownName(options, new Set(["access", "prefix", "stuckAfter"]))
+  const unknown = findUnknownName(options, new Set(["authorize", "access", "prefix", "stuckAfter"]))
   if (unknown !== undefined) return refuse(`dashboard has no option ${JSON.stringify(unknown)}`)
-  const { access = "jobs", prefix = "queue/", stuckAfter } = options
+  const { access = "jobs", authorize, prefix = "queue/", stuckAfter } = options
+  if (authorize !== undefined && typeof authorize !== "function") {
+    return refuse("authorize must be a function of the request that returns true or false")
+  }
   if (!["jobs", "read", "admin"].includes(access)) return refuse('access must be "jobs", "read" or "admin"')
   if (!isPrefix(prefix)) return refuse(badPrefix)
-  if (stuckAfter === undefined) return { access, prefix, stuckAfterMs: undefined }
+  if (stuckAfter === undefined) return { access, authorize, prefix, stuckAfterMs: undefined }
   const ms = readMillis("stuckAfter", stuckAfter)
   if (typeof ms !== "number") return ms
   if (ms <= 0) return refuse('stuckAfter must be a positive duration, such as "10m"')
-  return { access, prefix, stuckAfterMs: Math.min(ms, Number.MAX_SAFE_INTEGER) }
+  return { access, authorize, prefix, stuckAfterMs: Math.min(ms, Number.MAX_SAFE_INTEGER) }
 }

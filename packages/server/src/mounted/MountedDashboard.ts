@@ -17,7 +17,7 @@ import { NodeView } from "../http/serving/NodeView.ts"
 import type { ServeKeys } from "./KeyRoutes.ts"
 import { type Incoming, type Reply, toReply } from "./Messages.ts"
 import type { MountOptions } from "./MountOptions.ts"
-import { refuseByAccess, refuseOtherSites } from "./Refusals.ts"
+import { refuseByAccess, refuseOtherSites, refuseStrangers } from "./Refusals.ts"
 
 export { readNodeRequest, readWebRequest, toWebResponse, writeNodeReply } from "./Messages.ts"
 
@@ -53,6 +53,8 @@ const serve = Effect.fnUntraced(function*(
   options: MountOptions,
   incoming: Incoming
 ): Effect.fn.Return<Reply, ServiceError> {
+  const unauthorized = yield* refuseStrangers(options, incoming)
+  if (unauthorized !== null) return yield* new Forbidden({ message: unauthorized })
   const isRead = incoming.method === "GET" || incoming.method === "HEAD"
   if (isRead && !incoming.search.split("&").some((part) => part.startsWith("api="))) {
     return toReply(yield* answerPage(options))

@@ -1,7 +1,26 @@
-/** Decides which calls a mounted dashboard serves. Who may use it at all is up to the application's login. */
+/** Decides whom a mounted dashboard serves, and which calls. */
+import { Effect, Predicate } from "effect"
 import { jobRoutes } from "../http/inspection/JobRoutes.ts"
 import type { Incoming } from "./Messages.ts"
 import type { MountOptions } from "./MountOptions.ts"
+
+const noAuthorize = "this dashboard admits nobody, because it lacks the option authorize. Pass a function of the " +
+  "request that returns true for your admins, or () => true if the dashboard is behind your own login"
+
+/** A function that throws is a defect. Only true admits, since a response that refuses would be truthy too. */
+export const refuseStrangers = Effect.fnUntraced(function*(
+  { authorize }: MountOptions,
+  { original }: Incoming
+): Effect.fn.Return<string | null> {
+  if (authorize === undefined) return noAuthorize
+  const given = authorize(original as never)
+  const verdict = Effect.isEffect(given)
+    ? yield* Effect.orDie(given as Effect.Effect<unknown, unknown>)
+    : Predicate.isPromiseLike(given)
+    ? yield* Effect.promise(() => given)
+    : given
+  return verdict === true ? null : "the dashboard's function authorize has not returned true for this request"
+})
 
 /**
  * A browser adds the login's cookie to the requests of any site. Forms and images cannot send our header, and scripts

@@ -21,11 +21,15 @@ const readBody = HttpRouter.middleware((route) =>
   HttpServerRequest.HttpServerRequest.use(({ text }) => Effect.andThen(Effect.orDie(text), route))
 )
 
+const authorize = (): boolean => true
+
 const routes = Layer.mergeAll(
-  DistKvDashboard.layer("/jobs"),
-  DistKvDashboard.layer("/admin", { access: "admin" }),
-  DistKvDashboard.layer("/private").pipe(Layer.provide(requireLogin.layer)),
-  DistKvDashboard.layer("/parsed", { access: "admin" }).pipe(Layer.provide(readBody.layer))
+  DistKvDashboard.layer("/asking", { authorize: ({ cookies }) => Effect.succeed(cookies["user"] === "admin") }),
+  DistKvDashboard.layer("/forgotten", undefined as never),
+  DistKvDashboard.layer("/jobs", { authorize }),
+  DistKvDashboard.layer("/admin", { authorize, access: "admin" }),
+  DistKvDashboard.layer("/private", { authorize }).pipe(Layer.provide(requireLogin.layer)),
+  DistKvDashboard.layer("/parsed", { authorize, access: "admin" }).pipe(Layer.provide(readBody.layer))
 ).pipe(Layer.provide(DistKvLayer.memory))
 
 const headers = { "distkv-dashboard": "1" }
@@ -53,6 +57,14 @@ const starts: Record<string, () => Promise<App>> = {
 }
 
 describe.each(Object.entries(starts))("in %s", (_, start) => {
+  it("serves only the requests that authorize admits", async () => {
+    await using app = await start()
+    const ask = async (path: string, cookie: string) => (await app.call(path, { headers: { cookie } })).status
+    assert.strictEqual(await ask("/asking", "user=admin"), 200)
+    assert.strictEqual(await ask("/asking", "user=guest"), 403)
+    assert.strictEqual(await ask("/forgotten", "user=admin"), 403)
+  })
+
   it("serves the page and changes queues, within its access and behind the login", async () => {
     await using app = await start()
     const page = await app.call("/jobs/")
@@ -85,8 +97,10 @@ describe.each(Object.entries(starts))("in %s", (_, start) => {
 
 it.effect("a bad path or option fails the Layer", () =>
   Effect.gen(function*() {
-    const path = yield* Effect.flip(Layer.build(DistKvDashboard.layer({} as never)))
+    const path = yield* Effect.flip(Layer.build(DistKvDashboard.layer({} as never, { authorize })))
     assert.include(path.message, "path")
-    const option = yield* Effect.flip(Layer.build(DistKvDashboard.layer("/jobs", { access: "all" as never })))
+    const option = yield* Effect.flip(
+      Layer.build(DistKvDashboard.layer("/jobs", { authorize, access: "all" as never }))
+    )
     assert.include(option.message, "access must be")
   }).pipe(Effect.provide([DistKvLayer.memory, HttpRouter.layer])))

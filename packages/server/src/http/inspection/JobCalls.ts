@@ -13,6 +13,8 @@ import { answerJson, type Call, type Kv, rowsPerPage, textLength } from "./JsonC
 
 export interface QueueDetails {
   readonly queue: Reports.QueueReport
+  /** As `after`, it limits an action on all jobs to those that `queue` has counted. */
+  readonly cutOff: string
   readonly hung: ReadonlyArray<Reports.HungHandler>
   readonly schedule: Reports.ScheduleReport | null
 }
@@ -38,13 +40,15 @@ const forQueue = (
   )
 
 const readQueue = (queue: Reports.NamedQueue): Effect.Effect<QueueDetails, ServiceError> =>
-  Effect.all({
-    queue: Effect.map(Reports.summarizeQueue(queue), (summary) => ({ name: queue.name, ...summary })),
-    hung: Reports.listHung(queue, rowsPerPage),
-    schedule: Reports.findSchedule(queue.kv, queue.prefix, queue.name, textLength).pipe(
-      Reports.orIfForbidden(null)
-    )
-  })
+  Effect.flatMap(Reports.readRanges(queue), (ranges) =>
+    Effect.all({
+      cutOff: Effect.succeed(Reports.toFirstCursor(ranges)),
+      queue: Effect.map(Reports.summarizeQueue(queue, ranges), (summary) => ({ name: queue.name, ...summary })),
+      hung: Reports.listHung(queue, rowsPerPage),
+      schedule: Reports.findSchedule(queue.kv, queue.prefix, queue.name, textLength).pipe(
+        Reports.orIfForbidden(null)
+      )
+    }))
 
 const readActivity = (kv: Kv, query: Query): Effect.Effect<Reports.ActivityReport, ServiceError> => {
   const name = query.get("name")

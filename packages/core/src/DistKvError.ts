@@ -1,12 +1,12 @@
 /**
  * All errors of the service. The `applied` field of an error tells whether the command took effect: `"no"` (it did not
- * and never will), `"unknown"` (it may have), or null (the call was a read). An error that is raised in an Effect HTTP
- * route produces a response with its own status (`domain/HttpStatus.ts`).
+ * and never will), `"unknown"` (it may have), or null (the call was a read). An error that escapes from an Effect
+ * HTTP route produces a response (`domain/HttpStatus.ts`).
  */
 import { Duration, Effect, Schema } from "effect"
 import type { HttpServerResponse } from "effect/http/HttpServerResponse"
 import { Entry } from "./domain/Entry.ts"
-import { httpStatus, httpStatusOf, respondable } from "./domain/HttpStatus.ts"
+import { httpStatus, respondable, routeStatusOf } from "./domain/HttpStatus.ts"
 import { LeaseId } from "./domain/Lease.ts"
 import { overloadReasons } from "./domain/overload/Reason.ts"
 import { Revision } from "./domain/Position.ts"
@@ -16,14 +16,14 @@ export type Applied = "no" | "unknown" | null
 
 const detail = { message: Schema.String }
 
-/** The HTTP response for an error. It explains what is wrong with a request, but gives no internal details. */
+/** The HTTP response for an error. It lacks the message, which may name a key. */
 const answerOf = (error: ServiceError): Effect.Effect<HttpServerResponse> =>
   Effect.map(Effect.promise(() => import("effect/http/HttpServerResponse")), ({ text }) => {
-    const status = httpStatusOf(error)
+    const status = routeStatusOf(error)
     const retryAfterMs = error._tag === "Overloaded" ? error.retryAfterMs : status === 503 ? 1000 : null
-    const { _tag: code, applied, message } = error
+    const { _tag: code, applied } = error
     return text(
-      JSON.stringify({ type: "about:blank", status, ...(status < 500 ? { detail: message } : {}), code, applied }),
+      JSON.stringify({ type: "about:blank", status, code, applied }),
       {
         status,
         contentType: "application/problem+json",
@@ -71,11 +71,21 @@ export class InvalidRequest extends Schema.TaggedError<InvalidRequest>()("Invali
   readonly applied: Applied = "no"
 }
 
-/** The entry did not have the required revision. `current` is the entry at that time, or null if there was none. */
+/**
+ * The entry did not have the required revision. `current` is the entry at that time, or null if there was none.
+ * It is not enumerable, so that a printed error does not show the value.
+ */
 export class CompareFailed extends Schema.TaggedError<CompareFailed>()("CompareFailed", {
   current: Schema.NullOr(Entry),
   revision: Revision
 }, { httpApiStatus: httpStatus.CompareFailed }) {
+  constructor(fields: { readonly current: Entry | null; readonly revision: Revision }, options?: Schema.MakeOptions) {
+    super(fields, options)
+    Object.defineProperty(this, "current", { enumerable: false })
+  }
+  override toJSON(): unknown {
+    return { ...this }
+  }
   [respondable](): Effect.Effect<HttpServerResponse> {
     return answerOf(this)
   }

@@ -90,7 +90,10 @@ it("the schema may be asynchronous, come from Effect, throw, or be absent", asyn
 
   for (const validate of [() => assert.fail("broken"), async () => assert.fail("broken")]) {
     const broken = kv.collection("n/", { "~standard": { version: 1, validate } })
-    assert.match((await rejection("DecodeFailed", broken.get("a"))).reason, /broken/)
+    assert.strictEqual(
+      (await rejection("DecodeFailed", broken.get("a"))).reason,
+      "the schema has thrown AssertionError"
+    )
   }
 })
 

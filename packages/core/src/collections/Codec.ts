@@ -1,6 +1,7 @@
 /** Converts the values of a collection to bytes and back. */
 import { Context, Effect, Equal, Exit, References, Result, Schema, Tracer } from "effect"
 import { InvalidRequest } from "../DistKvError.ts"
+import { nameThrown } from "../domain/calls/nameThrown.ts"
 import { isByteArray } from "../domain/calls/Realms.ts"
 import { type Checked, invalid } from "../requests/Checks.ts"
 import { checkValue } from "../requests/WriteChecks.ts"
@@ -85,12 +86,17 @@ export const plainCodec = (format: ValueFormat = "json"): Checked<Codec<unknown>
 /** Turns whatever a codec throws into a reason, so that one value cannot end a watch. */
 export const runCodec = <From, To>(
   convert: (from: From) => Effect.Effect<To, string>,
-  from: From
+  from: From,
+  describe: (thrown: unknown) => string = String
 ): Effect.Effect<To, string> => {
-  const converted = Effect.flatMapEager(attempt(() => convert(from), String), (effect) => effect)
+  const converted = Effect.flatMapEager(attempt(() => convert(from), describe), (effect) => effect)
   const isSettled = Exit.isExit(converted) && !Exit.hasDies(converted)
-  return isSettled ? converted : Effect.catchDefect(converted, (defect) => Effect.fail(String(defect)))
+  return isSettled ? converted : Effect.catchDefect(converted, (defect) => Effect.fail(describe(defect)))
 }
+
+/** `runCodec` for a stored value, which the reason must not quote. */
+export const runDecoder = <A>(decode: Codec<A>["decode"], bytes: Uint8Array): Effect.Effect<A, string> =>
+  runCodec(decode, bytes, nameThrown)
 
 const toReason = <A>(converted: Effect.Effect<A, Schema.SchemaError>): Effect.Effect<A, string> =>
   Effect.mapErrorEager(converted, ({ message }) => message)

@@ -5,7 +5,7 @@ import type { InvalidRequest } from "../DistKvError.ts"
 import type { Entry } from "../domain/Entry.ts"
 import { keysWith } from "../domain/KeyInterval.ts"
 import { invalid } from "../requests/Checks.ts"
-import { type Codec, type Replaced, type ReplacedValue, runCodec } from "./Codec.ts"
+import { type Codec, type Replaced, type ReplacedValue, runCodec, runDecoder } from "./Codec.ts"
 import type { CollectionEntry, CollectionRange } from "./CollectionCalls.ts"
 import { copyValue } from "./Copy.ts"
 import { DecodeFailed } from "./DecodeFailed.ts"
@@ -87,7 +87,7 @@ export class Keyspace<A, In> {
     const { codec } = this
     if (reading?.codec === codec) return Effect.succeed(reading.baseline)
     return Effect.catchEager(
-      Effect.flatMapEager(runCodec(codec.decode, bytes), (value) => takeBaseline(codec, bytes, value)),
+      Effect.flatMapEager(runDecoder(codec.decode, bytes), (value) => takeBaseline(codec, bytes, value)),
       () => Effect.succeed(null)
     )
   }
@@ -124,7 +124,7 @@ export class Keyspace<A, In> {
       return Effect.fail(new DecodeFailed({ prefix: "", key: entry.key, revision, reason }))
     }
     const key = this.toRelative(entry.key)
-    return Effect.mapBothEager(runCodec(this.codec.decode, entry.value), {
+    return Effect.mapBothEager(runDecoder(this.codec.decode, entry.value), {
       onFailure: (reason) => new DecodeFailed({ prefix, key, revision, reason }),
       onSuccess: (value) => ({ ...entry, key, value })
     })

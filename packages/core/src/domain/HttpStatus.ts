@@ -1,7 +1,4 @@
-/**
- * The HTTP status of each error. If a program's own HTTP route (Effect's `HttpRouter` or `HttpApi`) fails with an error
- * of the store, it answers with the status that a node's HTTP interface uses, and not with 500.
- */
+/** The HTTP status of each error, at a node's HTTP interface and in a program's own routes. */
 import type { ServiceError } from "../DistKvError.ts"
 
 /**
@@ -44,3 +41,10 @@ export const httpStatusOf = (error: ServiceError): number =>
     : error.reused === true
     ? 409
     : httpStatus.InvalidRequest
+
+/**
+ * The status of a program's own route (Effect's `HttpRouter` or `HttpApi`) that has not handled an error. It tells of
+ * an outage. Any other error is the route's own fault, and not that of its caller.
+ */
+export const routeStatusOf = ({ _tag }: ServiceError): number =>
+  _tag === "Overloaded" || httpStatus[_tag] > 500 ? httpStatus[_tag] : 500

@@ -2,7 +2,7 @@
  * `@distkv/core/internal/jobs`: what jobs need of core beyond `contract.ts`. Clients run jobs too, so this list also
  * loads neither Raft nor the store.
  */
-export { runCodec, schemaCodec } from "../collections/Codec.ts"
+export { runCodec, runDecoder, schemaCodec } from "../collections/Codec.ts"
 export { writeJson } from "../collections/Json.ts"
 export { type ClaimResponse, maxClaimedJobs, maxRunningLimit } from "../domain/calls/JobClaim.ts"
 export { compareKeys } from "../domain/Entry.ts"

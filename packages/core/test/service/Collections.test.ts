@@ -165,7 +165,10 @@ withStore("a schema that throws gives a typed error, which watches and live copi
   )
   const numbers = yield* Collection.make("n/", Parsed, { format: "text" })
   yield* kv.set("n/a", "x")
-  assert.match(yield* failure(numbers.get("a")), /^DecodeFailed: the value of "n\/a" does not decode: SyntaxError/)
+  assert.match(
+    yield* failure(numbers.get("a")),
+    /^DecodeFailed: the value of "n\/a" does not decode: the schema has thrown SyntaxError$/
+  )
   const lines: Array<string> = []
   const logger = Logger.make(({ logLevel, message }) => lines.push(`${logLevel} ${String(message)}`))
   yield* Effect.provide(

@@ -3,26 +3,32 @@ import { Effect, Layer, Schema } from "effect"
 import { HttpRouter, HttpServer, HttpServerRespondable } from "effect/http"
 import { HttpApi, HttpApiBuilder, HttpApiEndpoint, HttpApiGroup } from "effect/http-api"
 import { fileURLToPath } from "node:url"
+import { inspect } from "node:util"
 import { rolldown } from "rolldown"
 import {
   AlreadyOpened,
-  type DistKvError,
+  CompareFailed,
+  type Entry,
   InvalidRequest,
   KeyNotFound,
+  LockTimeout,
   NoLeader,
   OutcomeUnknown,
   Overloaded,
   type Revision,
-  StorageFailed
+  type ServiceError,
+  StorageFailed,
+  StorageFull
 } from "../../src/index.ts"
 
 const message = "why"
 
-const table: ReadonlyArray<readonly [DistKvError, number, string | null]> = [
-  [new InvalidRequest({ message }), 400, null],
-  [new InvalidRequest({ message, tooLarge: true }), 413, null],
-  [new InvalidRequest({ message, reused: true }), 409, null],
-  [new KeyNotFound({ key: "k", revision: 7 as Revision }), 404, null],
+const table: ReadonlyArray<readonly [ServiceError, number, string | null]> = [
+  [new InvalidRequest({ message }), 500, null],
+  [new InvalidRequest({ message, tooLarge: true }), 500, null],
+  [new KeyNotFound({ key: "secret", revision: 7 as Revision }), 500, null],
+  [new LockTimeout({ message }), 500, null],
+  [new StorageFull({ message }), 507, null],
   [new Overloaded({ message, retryAfterMs: 2500 }), 429, "3"],
   [new NoLeader({ message }), 503, "1"],
   [new OutcomeUnknown({ message }), 504, null],
@@ -61,11 +67,11 @@ describe("what a program carries", () => {
 })
 
 describe("errors of the store in a program's own HTTP routes", () => {
-  it.live("answer with their status by themselves", () =>
+  it.live("tell of an outage by their status, are otherwise 500, and have no message", () =>
     Effect.gen(function*() {
       for (const [error, status, retryAfter] of table) {
         const { dispose, handler } = HttpRouter.toWebHandler(
-          HttpRouter.add("GET", "/", Effect.fail(error)),
+          HttpRouter.add("GET", "/", Effect.die(error)),
           { disableLogger: true }
         )
         const response = yield* get(handler)
@@ -74,7 +80,7 @@ describe("errors of the store in a program's own HTTP routes", () => {
         assert.strictEqual(response.headers.get("content-type"), "application/problem+json")
         const body = yield* Effect.promise(() => response.text())
         assert.include(body, `"code":"${error._tag}"`)
-        assert.strictEqual(body.includes(JSON.stringify(error.message)), status < 500, "what is inside is not told")
+        assert.notMatch(body, /why|secret/)
         yield* Effect.promise(dispose)
       }
     }))
@@ -106,4 +112,15 @@ describe("errors of the store in a program's own HTTP routes", () => {
     assert.isTrue(HttpServerRespondable.isRespondable(error))
     assert.deepStrictEqual(Object.keys(error).toSorted(), ["_tag", "applied"])
   })
+})
+
+it("CompareFailed keeps its entry through its Schema, and does not print it", () => {
+  const revisions = { createRevision: 1, modRevision: 1, version: 1 }
+  const current = { key: "k", value: new Uint8Array([7]), ...revisions, leaseId: null } as Entry
+  const error = new CompareFailed({ current, revision: 1 as Revision })
+  const copy = Schema.decodeSync(CompareFailed)(Schema.encodeSync(CompareFailed)(error))
+  assert.deepStrictEqual([error.current, copy.current], [current, current])
+  for (const one of [error, copy]) {
+    assert.notInclude(inspect(one) + inspect(one, { customInspect: false }) + JSON.stringify(one), "value")
+  }
 })

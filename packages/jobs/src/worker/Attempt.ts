@@ -20,7 +20,7 @@ import {
   findPreconditions,
   invalid,
   rejectPayload,
-  runCodec,
+  runDecoder,
   writeJson
 } from "@distkv/core/internal/jobs"
 import { Cause, Deferred, Effect, Exit, type Fiber, Latch, Predicate, Random, Result } from "effect"
@@ -162,7 +162,7 @@ export class Attempt<A, R> implements Stopping {
         : engine.fork(Effect.map(Effect.sleep(timeout), () => this.stop("timeout")))
       const decoded = element === undefined && source.decodeAbsent
         ? source.decodeAbsent()
-        : runCodec(source.decode, encoder.encode(JSON.stringify(element ?? null)))
+        : runDecoder(source.decode, encoder.encode(JSON.stringify(element ?? null)))
       this.cleanUp = () => {
         stopListening()
         timer?.interruptUnsafe()

@@ -59,6 +59,8 @@ export const DistKvError = class DistKvError extends Error {
   constructor(message: string, fields: ErrorFields, options?: ErrorOptions) {
     super(message, options)
     Object.assign(this, fields)
+    // A printed error must not show a stored value.
+    if ("current" in fields) Object.defineProperty(this, "current", { enumerable: false })
   }
 
   static override [Symbol.hasInstance](value: unknown): boolean {

@@ -13,7 +13,7 @@ import { type Service, streamWithoutOptions } from "./Service.ts"
 
 /** A Schema of Effect that only decodes, by asking the Standard Schema. */
 const adapt = <A>(schema: StandardSchema<unknown, A> | undefined): Schema.Codec<A, unknown> => {
-  const validate = makeValidate(schema)
+  const validate = makeValidate(schema, "stored")
   const decode = (value: unknown) =>
     Effect.mapError(validate(value), (message) => new SchemaIssue.InvalidValue({ message }))
   const transformation = { decode: SchemaGetter.transformEffect(decode), encode: SchemaGetter.passthrough() }

@@ -35,7 +35,7 @@ const openQueue = <In, A>(
   clockChecks: ClockChecks
 ) => {
   const { decode, encode } = makeCodec(schema, clockChecks)
-  const decodeAbsent = () => makeValidate(schema)(undefined)
+  const decodeAbsent = () => makeValidate(schema, "given")(undefined)
   const codec: Codec<A, In> = {
     decode,
     encode: (data) => data === undefined ? Effect.mapEager(decodeAbsent(), () => new Uint8Array()) : encode(data)

@@ -14,7 +14,13 @@ export abstract class Readable implements Content {
   }
 
   json(): unknown {
-    return JSON.parse(this.text())
+    const text = this.text()
+    try {
+      return JSON.parse(text)
+    } catch {
+      // The parser's own message quotes the value.
+      throw new SyntaxError("the value is not valid JSON")
+    }
   }
 }
 

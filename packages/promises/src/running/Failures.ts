@@ -36,7 +36,7 @@ export const toError = (failure: Failure): DistKvError => {
   const { _tag: _, cause: _cause, denied, detail: _detail, message: _message, ...own }: Record<string, unknown> = {
     ...failure
   }
-  if (own["current"] != null) own["current"] = new StoredEntry(own["current"] as StoredEntry)
+  if ("current" in failure) own["current"] = failure.current && new StoredEntry(failure.current as StoredEntry)
   // The service reports refused credentials under another name if its type does not declare theirs.
   const fields = { code: denied ?? _tag, applied, ...own } as ErrorFields & { readonly applied: Applied }
   return new DistKvError(message, fields, cause === undefined ? undefined : { cause })

@@ -23,7 +23,7 @@ export const makeStandardCodec = <In, A>(
   plain: Codec<unknown>,
   clockChecks: ClockChecks
 ): Codec<A, In> => {
-  const validate = makeValidate(schema)
+  const [validate, validateStored] = [makeValidate(schema, "given"), makeValidate(schema, "stored")]
   // A schema may change its input in place, so each reading gets its own.
   const check = (input: unknown) => validate(types.isUint8Array(input) ? new Uint8Array(input) : input)
   const read: Read = (input) => Effect.mapEager(check(input), (output) => toTree(output))
@@ -47,7 +47,7 @@ export const makeStandardCodec = <In, A>(
     }
   )
   return {
-    decode: (bytes) => Effect.flatMapEager(plain.decode(bytes), validate),
+    decode: (bytes) => Effect.flatMapEager(plain.decode(bytes), validateStored),
     isSame: (a, b) => isSame(toTree(a), toTree(b)),
     toView: (value) => Effect.succeed(toTree(value)),
     normalize: (bytes, value) => settle(bytes, value, "compare"),

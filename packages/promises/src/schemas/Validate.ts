@@ -1,5 +1,5 @@
 /** Checks values with a Standard Schema. */
-import { Copier } from "@distkv/core/internal/contract"
+import { Copier, nameThrown } from "@distkv/core/internal/contract"
 import { Effect, Predicate } from "effect"
 import type { StandardSchema, Validation } from "../api/StandardSchema.ts"
 import { invalid, toError } from "../running/Failures.ts"
@@ -8,10 +8,20 @@ import type { Tree } from "./Trees.ts"
 /** Fails with the reason as text. The Effect is an `Exit` unless the schema is asynchronous. */
 export type Validate<A> = (value: unknown) => Effect.Effect<A, string>
 
-const toEffect = <A>(result: Validation<A>): Effect.Effect<A, string> => {
+/** Where a value comes from. A schema's messages may quote it, so the reason for a stored one has none of them. */
+type Source = "given" | "stored"
+
+/** Zod, Valibot and ArkType name the type that they expected. A longer text may quote the value. */
+const describeDiscreetly = (issue: object): string =>
+  "expected" in issue && typeof issue.expected === "string" && /^(an? )?\w+$/.test(issue.expected)
+    ? `expected ${issue.expected}`
+    : "refused by the schema"
+
+const toEffect = <A>(result: Validation<A>, source: Source): Effect.Effect<A, string> => {
   if (result.issues === undefined) return Effect.succeed(result.value)
-  const reasons = Array.from(result.issues, ({ message, path = [] }) => {
-    const place = Array.from(path, (step) => String(typeof step === "object" ? step.key : step)).join(".")
+  const reasons = Array.from(result.issues, (issue) => {
+    const place = Array.from(issue.path ?? [], (step) => String(typeof step === "object" ? step.key : step)).join(".")
+    const message = source === "given" ? issue.message : describeDiscreetly(issue)
     return place === "" ? message : `${place}: ${message}`
   })
   return Effect.fail(reasons.join("; "))
@@ -33,7 +43,7 @@ const copying = <A>(validate: Validate<A>): Validate<A> => (input) =>
   })
 
 /** Without a schema, every value is valid. Throws if `schema` is something else. */
-export const makeValidate = <A>(schema: StandardSchema<unknown, A> | undefined): Validate<A> => {
+export const makeValidate = <A>(schema: StandardSchema<unknown, A> | undefined, source: Source): Validate<A> => {
   if (schema === undefined) return (value) => Effect.succeed(value as A)
   // Callers without types may pass anything.
   const standard = (schema as Partial<typeof schema> | null)?.["~standard"]
@@ -43,14 +53,15 @@ export const makeValidate = <A>(schema: StandardSchema<unknown, A> | undefined):
         "convert one of Effect with Schema.toStandardSchemaV1"
     ))
   }
+  const describe = source === "given" ? String : nameThrown
   return copying((value) => {
     try {
       const result = standard.validate(value)
-      if (!Predicate.isPromise(result)) return toEffect(result)
-      const settled = result.then(toEffect<A>, (error) => Effect.fail(String(error)))
+      if (!Predicate.isPromise(result)) return toEffect(result, source)
+      const settled = result.then((later) => toEffect<A>(later, source), (error) => Effect.fail(describe(error)))
       return Effect.flatten(Effect.promise(() => settled))
     } catch (error) {
-      return Effect.fail(String(error))
+      return Effect.fail(describe(error))
     }
   })
 }

@@ -7,7 +7,7 @@ import { type IndexField, isTooDeep, parseRecord } from "../../domain/indexes/In
 import { now } from "../../recipes/Store.ts"
 import { type Checked } from "../../requests/Checks.ts"
 import type { Precondition } from "../../requests/order/Preconditions.ts"
-import { type Codec, runCodec } from "../Codec.ts"
+import { type Codec, runCodec, runDecoder } from "../Codec.ts"
 import { type Disagreement, explainDisagreement, explainNull, findDisagreement, type Reader } from "./Agreement.ts"
 import { Declaration } from "./Declaration.ts"
 import { checkDefinitions } from "./Definitions.ts"
@@ -103,7 +103,7 @@ export class IndexSet implements Precondition {
           "what is stored. Convert the field before the write or after the read, instead of in the schema"
       )
     }
-    return Effect.flatMapEager(runCodec(codec.decode, bytes), (value) => {
+    return Effect.flatMapEager(runDecoder(codec.decode, bytes), (value) => {
       const finding = findDisagreement(codec, this.fields, { bytes, stored, value }, true)
       return Effect.flatMapEager(finding, (found) => judge(value, found))
     })

@@ -7,7 +7,7 @@ import { describeIndex, toIndexShape } from "../../domain/indexes/Definition.ts"
 import { type IndexShape, isTooDeep, maxDepth, parseRecord, toIndexKey } from "../../domain/indexes/IndexKeys.ts"
 import { now, retryUntil } from "../../recipes/Store.ts"
 import { invalid } from "../../requests/Checks.ts"
-import { runCodec } from "../Codec.ts"
+import { runDecoder } from "../Codec.ts"
 import { explainDisagreement, explainNull, findDisagreement, type Reader, type Reading } from "./Agreement.ts"
 import type { Definition } from "./Definitions.ts"
 
@@ -43,7 +43,7 @@ const findFlaw = <A>(source: IndexSource<A>, shape: IndexShape, entry: Entry): E
         : (refusesNulls ? explainNull(shape.fields, stored) : null) ?? explainAbsence(shape, entry, stored))
   }
   const judged = Effect.flatMapEager(
-    runCodec(codec.decode, entry.value),
+    runDecoder(codec.decode, entry.value),
     (value) => judge({ bytes: entry.value, stored: parseRecord(entry.value), value })
   )
   return Effect.catchEager(judged, () => Effect.succeed(null))

@@ -8,7 +8,7 @@ import { Effect, Predicate } from "effect"
 import type { Compacted, InvalidRequest, ReadError } from "../../DistKvError.ts"
 import type { Entry } from "../../domain/Entry.ts"
 import { type IndexValue, parseRecord, readIndexed } from "../../domain/indexes/IndexKeys.ts"
-import { runCodec } from "../Codec.ts"
+import { runCodec, runDecoder } from "../Codec.ts"
 import { toGist } from "../fields/Places.ts"
 import { readAt, toBytes } from "../fields/StoredJson.ts"
 import type { RecordPage } from "./IndexPages.ts"
@@ -37,7 +37,7 @@ const tryWriting = (
   const bytes = toBytes(json)
   const write = (value: unknown): Effect.Effect<Uint8Array, string> =>
     codec.normalize?.(bytes, value) ?? codec.encode(value)
-  const written = Effect.flatMapEager(runCodec(codec.decode, bytes), (value) =>
+  const written = Effect.flatMapEager(runDecoder(codec.decode, bytes), (value) =>
     readAt(value, field.path) === given
       ? Effect.succeed(given)
       : Effect.mapEager(runCodec(write, value), (normal) => readIndexed(parseRecord(normal), field)))
@@ -79,7 +79,7 @@ const respell = Effect.fnUntracedEager(function*(
 
 /** A sample that the schema cannot read tells nothing about the order, and is not kept. */
 const checkSample = (index: OwnIndex, lookup: Lookup, sample: Entry): Effect.Effect<void, InvalidRequest> =>
-  Effect.matchEffect(runCodec(index.codec.decode, sample.value), {
+  Effect.matchEffect(runDecoder(index.codec.decode, sample.value), {
     onFailure: () => Effect.void,
     onSuccess: (value) => {
       index.declaration.sample = sample

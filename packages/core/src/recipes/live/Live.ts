@@ -3,6 +3,7 @@ import { Deferred, Effect, Option, Result, Schema, type Scope, Stream } from "ef
 import type { DistKv, WatchRange } from "../../DistKv.ts"
 import type { ReadError } from "../../DistKvError.ts"
 import type { LiveMap, LiveMapState, LiveOptions, LiveValue, LiveValueState, Recipes } from "../../DistKvRecipes.ts"
+import { nameThrown } from "../../domain/calls/nameThrown.ts"
 import type { Entry, Key } from "../../domain/Entry.ts"
 import { checkMillis, checkOptions, refuse, schemaRule } from "../Arguments.ts"
 import { follow, type Update } from "../Follow.ts"
@@ -27,7 +28,7 @@ const makeDecoder = <A, R>(schema: Schema.Codec<A, unknown, R, unknown>, format:
     Effect.try({ try: () => utf8.decode(value), catch: () => "the value is not valid UTF-8" }).pipe(
       Effect.flatMap((text) => Effect.mapError(decode(text), ({ message }) => message)),
       // A transformation that throws on one value must not end the watch.
-      Effect.catchDefect((defect) => Effect.fail(String(defect))),
+      Effect.catchDefect((defect) => Effect.fail(nameThrown(defect))),
       Effect.result
     )
 }

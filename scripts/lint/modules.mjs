@@ -25,6 +25,7 @@ const contracts = [
   "core/Spans",
   "core/TimeSkips",
   "core/Setting",
+  "core/UnknownOptions",
   "core/DistKvSettings"
 ]
 const replica = [...contracts, "core/store", "core/raft/rules", "core/raft"]

@@ -3,16 +3,7 @@ import { type Config, Duration, Effect, Layer, type Scope } from "effect"
 import { DistKv } from "./DistKv.ts"
 import { requireConfiguredBackup, settingsConfig } from "./DistKvConfig.ts"
 import { type InvalidRequest, type StartError } from "./DistKvError.ts"
-import {
-  backupSettings,
-  clockSettings,
-  limitSettings,
-  nodeSettings,
-  platformSettings,
-  replicaSettings,
-  type SettingsInput,
-  startSettings
-} from "./DistKvSettings.ts"
+import type { SettingsInput } from "./DistKvSettings.ts"
 import { capture } from "./domain/calls/Capture.ts"
 import { MakeBackup } from "./node/BackupHook.ts"
 import * as RaftNode from "./node/RaftNode.ts"
@@ -25,11 +16,10 @@ import { describeMissingHistory } from "./ports/MissingHistory.ts"
 import type { StateStore } from "./ports/StateStore.ts"
 import { Transport } from "./ports/Transport.ts"
 import { joinOneOf } from "./recipes/Joining.ts"
-import { checkSettings, invalid } from "./replicas/CheckSettings.ts"
+import { checkSettingNames, checkSettings, invalid } from "./replicas/CheckSettings.ts"
 import { withOwnDisk } from "./replicas/OwnDisk.ts"
 import * as Replica from "./replicas/Replica.ts"
 import { KeepsVotes, resolveReplica } from "./replicas/ReplicaSettings.ts"
-import { warnOfUnknownOptions } from "./requests/Warnings.ts"
 import { accessOf } from "./service/access/Access.ts"
 import { addRunningNode } from "./service/access/RunningNodes.ts"
 import { ReadRedisStatus } from "./service/backend/ReadRedisStatus.ts"
@@ -51,11 +41,8 @@ export const resolveNodeSettings = Effect.fnUntraced(function*(
 const make = Effect.fnUntraced(function*(
   input: SettingsInput
 ): Effect.fn.Return<DistKv["Service"], StartError, Scope.Scope | Transport | LogStore | StateStore> {
+  yield* checkSettingNames(input)
   const settings = yield* resolveNodeSettings(input)
-  const known = { ...nodeSettings, ...replicaSettings, ...platformSettings, ...backupSettings, limits: true }
-  yield* warnOfUnknownOptions("settings", input, { ...known, ...clockSettings })
-  yield* warnOfUnknownOptions("settings.limits", input.limits, limitSettings)
-  yield* warnOfUnknownOptions("settings.start", input.start, { ...startSettings, join: true })
   const makeBackup = yield* MakeBackup
   const { hasSecret = false } = yield* Transport
   const resolved = yield* Effect.mapError(
@@ -67,9 +54,7 @@ const make = Effect.fnUntraced(function*(
   const replica = resolved && (yield* withOwnDisk(resolved, makeBackup !== null))
   if (makeBackup === null && input.takeoverAfter !== undefined) return yield* invalid("takeoverAfter needs a backup")
   if (makeBackup === null && (input.backupInterval ?? input.backupKeep) !== undefined) {
-    yield* Effect.logWarning(
-      "backupInterval and backupKeep have no effect without a backup: provide BucketBackup.layer"
-    )
+    return yield* invalid("backupInterval and backupKeep need a backup: provide BucketBackup.layer")
   }
   const backup = makeBackup === null ? null : yield* makeBackup(input)
   // With a bucket, a new node bootstraps only once it knows that there is nothing to restore.

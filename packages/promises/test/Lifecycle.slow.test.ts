@@ -77,7 +77,7 @@ it("options that would be ignored are refused", async () => {
     [open(undefined as never), /needs an object/],
     [open({} as never), /needs dataDir/],
     [open({ dataDir, peer: ["kv:12000"] } as never), /no option "peer"/],
-    [open({ dataDir, peers: undefined, expect: 3, secret }), /expect needs peers/],
+    [open({ dataDir, peers: undefined, expect: 3, bootstrap: true, secret }), /expect needs peers/],
     [open({ dataDir, peers: ["127.0.0.1:1"] }), /needs a secret/],
     [open({ dataDir, http: 11000 } as never), /http must be true, or/],
     [open({ dataDir, raft: { port: Number.NaN } }), /raft must be/],

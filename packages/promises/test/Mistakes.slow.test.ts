@@ -1,32 +1,31 @@
 /** Mistakes and crowds get a clear word, and no flood. */
 import { getEventListeners } from "node:events"
+import { readdirSync } from "node:fs"
 import { assert, it, onTestFinished, vi } from "vitest"
-import { connect, type LogEntry, Op } from "../src/index.ts"
+import { connect, type LogEntry, Op, open } from "../src/index.ts"
 import { closeAtEnd, makeDirectory, openForTest, rejection } from "./Stores.ts"
 
 const logInto = (lines: Array<string>) =>
   ({ logLevel: "warn", log: ({ message }: LogEntry) => void lines.push(message) }) as const
 
-it.each([false, true])("each misspelt nested option is named once (thread: %s)", async (thread) => {
-  const lines: Array<string> = []
-  const nested = {
-    raft: { port: 0, hots: "x" },
-    http: { port: 0 },
-    httpLimits: { maxConnections: 99, maxConections: 1 },
-    settings: { checkpointByte: 1, limits: { valueBytes: 999, valuBytes: 1, historyByte: 1 } },
-    storage: { segmentBytes: 2 ** 24, lag: "lmdb" },
-    transport: { maxClients: 9, maxClient: 1 }
+it.each([
+  ["raft", "hots", { raft: { port: 0, hots: "x" } }],
+  ["http", "token", { http: { port: 0, token: "x" } }],
+  ["tls", "cert", { http: { port: 0 }, tls: { cert: "x" } }],
+  ["httpLimits", "maxConections", { http: { port: 0 }, httpLimits: { maxConnections: 99, maxConections: 1 } }],
+  ["settings", "checkpointByte", { settings: { checkpointByte: 1 } }],
+  ["settings.limits", "valuBytes", { settings: { limits: { valueBytes: 999, valuBytes: 1 } } }],
+  ["settings.start", "peer", { settings: { start: { peer: [] } } }],
+  ["storage", "lag", { storage: { segmentBytes: 2 ** 24, lag: "lmdb" } }],
+  ["transport", "maxClient", { transport: { maxClients: 9, maxClient: 1 } }],
+  ["backup", "endpont", { backup: { url: "file:///dev/null/none", endpont: "x" } }]
+])("%s refuses the misspelt option %s, before a file is made", async (owner, name, nested) => {
+  for (const thread of [false, true]) {
+    const dataDir = makeDirectory()
+    const { message } = await rejection("InvalidRequest", open({ dataDir, thread, ...nested } as never))
+    assert.include(message, `${owner} has no option "${name}"`)
+    assert.isEmpty(readdirSync(dataDir))
   }
-  await (await openForTest({ dataDir: makeDirectory(), thread, ...nested, ...logInto(lines) })).close()
-  assert.sameMembers(lines.flatMap((line) => /unknown option (\S+)/.exec(line)?.[1] ?? []), [
-    "raft.hots",
-    "httpLimits.maxConections",
-    "settings.checkpointByte",
-    "settings.limits.valuBytes",
-    "settings.limits.historyByte",
-    "storage.lag",
-    "transport.maxClient"
-  ])
 }, 120_000)
 
 it("a range delete from an empty key warns, and still deletes", async () => {

@@ -1,7 +1,15 @@
 /** The HTTP interface of one node: `DistKv` served on an `HttpListener`. */
 import { type EncryptionJson, maxTimeoutMs } from "@distkv/client/internal"
 import { DistKv, type DurationInput, type InvalidRequest } from "@distkv/core"
-import { type Access, type Backend, backendFor, maxTimerMs, passingOrder, Spans } from "@distkv/core/internal"
+import {
+  type Access,
+  type Backend,
+  backendFor,
+  maxTimerMs,
+  passingOrder,
+  refuseUnknownOptions,
+  Spans
+} from "@distkv/core/internal"
 import { Context, Effect, Exit, Fiber, Layer, Result, Scope } from "effect"
 import { monitorEventLoopDelay } from "node:perf_hooks"
 import { getHeapStatistics } from "node:v8"
@@ -46,9 +54,19 @@ export interface HttpServerOptions extends GateOptions {
   readonly encryption?: EncryptionJson | undefined
 }
 
+/** A server also takes the options of its listener, so that both can be given one object. */
+const optionNames: Readonly<Record<keyof (HttpServerOptions & HttpListenerOptions), true>> = {
+  ...{ etcd: true, writeTimeout: true, drainTimeout: true, encryption: true },
+  ...{ trustLoopback: true, rateLimit: true, operatorToken: true },
+  ...{ maxValueBytes: true, maxBodyBytes: true, maxReplyBytes: true, maxHeaderBytes: true },
+  ...{ host: true, port: true, tls: true, insecure: true, advertise: true, nodeHost: true },
+  ...{ headersTimeoutMs: true, requestTimeoutMs: true, idleTimeoutMs: true, silenceTimeoutMs: true },
+  ...{ maxConnections: true, maxConnectionsPerClient: true }
+}
+
 /**
  * The running HTTP interface of a node. Its Layers serve the `DistKv` that they are given, which may be a wrapper. They
- * require the tokens of the node behind it. If that node runs in another process, they know no tokens, and warn.
+ * require the tokens of the node behind it. If that node runs in another process, they need `trustLoopback`.
  */
 export class HttpServer extends Context.Service<HttpServer, {
   readonly host: string
@@ -66,7 +84,13 @@ export class HttpServer extends Context.Service<HttpServer, {
   static readonly layer = (
     options: HttpServerOptions = {}
   ): Layer.Layer<HttpServer, InvalidRequest, DistKv | HttpListener> =>
-    Layer.effect(HttpServer, Effect.flatMap(DistKv, (kv) => makeServer(options, followNode(kv))))
+    Layer.effect(
+      HttpServer,
+      Effect.andThen(
+        refuseUnknownOptions("HttpServer", options, optionNames),
+        Effect.flatMap(DistKv, (kv) => makeServer(options, followNode(kv)))
+      )
+    )
 
   /** Serves `DistKv` on a new listener, if the node does not need to know its HTTP address beforehand. */
   static readonly layerBound = (

@@ -1,17 +1,23 @@
 /** One node as a server: the store over SSH and LMDB, and its HTTP interface. */
-import type { StartError } from "@distkv/core"
+import type { InvalidRequest, StartError } from "@distkv/core"
+import { refuseUnknownOptions } from "@distkv/core/internal"
 import { type Config, Effect, Layer } from "effect"
 import type { NodeServices } from "./assembly/NodeAssembly.ts"
 import type { Services } from "./assembly/ServerAssembly.ts"
-import { warnOfUnreadVariables } from "./options/CodeOptions.ts"
+import { checkUnreadVariables, optionNames } from "./options/CodeOptions.ts"
 import { takeOptions } from "./options/GivenOptions.ts"
 import type { NodeOptions, ServerOptions } from "./options/ServerConfig.ts"
 import { planNode, planServer } from "./plan/ServerPlan.ts"
 import { configuredServer } from "./starting/ConfiguredServer.ts"
 import { nodeLayer, serverLayer } from "./starting/ServerPlacement.ts"
 
-const takeFromCode = (given: ServerOptions): Effect.Effect<ServerOptions> =>
-  Effect.tap(takeOptions(given), (options) => warnOfUnreadVariables("this ServerLayer", options))
+const names: object = Object.fromEntries([...optionNames].map((name) => [name, true]))
+
+const takeFromCode = (given: ServerOptions): Effect.Effect<ServerOptions, InvalidRequest> =>
+  takeOptions(given).pipe(
+    Effect.tap((options) => refuseUnknownOptions("ServerLayer", options, names)),
+    Effect.tap((options) => checkUnreadVariables("this ServerLayer", options))
+  )
 
 /**
  * A node and its HTTP interface: `ServerLayer.layer({ dataDir: "./data", peers: ["kv:12000"], secret })`. When the

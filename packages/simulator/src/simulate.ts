@@ -22,7 +22,7 @@
  */
 import type { DistKv, SettingsInput } from "@distkv/core"
 import type { Context, Effect, Layer } from "effect"
-import { checkChoice, checkCount, demand } from "./service/Arguments.ts"
+import { checkChoice, checkCount, checkNames, demand } from "./service/Arguments.ts"
 import { pastLeaseMs } from "./service/Faults.ts"
 import { LoadedRun } from "./service/LoadedRun.ts"
 import { drawPlan, type FaultClass, faultClasses } from "./SimPlan.ts"
@@ -96,9 +96,7 @@ const optionNames: ReadonlyArray<string> = [
 /** Runs the property with all seeds. Throws at the first failure. */
 export const simulate = <Id, Service>(options: SimulateOptions<Id, Service>): void => {
   const { faultMs, faults = commonFaults, nodes = 3, only, seeds = 20 } = options
-  for (const name of Object.keys(options).filter((given) => !optionNames.includes(given))) {
-    process.emitWarning(`simulate ignores ${JSON.stringify(name)}; its options are: ${optionNames.join(", ")}`)
-  }
+  checkNames("the options of simulate", options, optionNames)
   for (const fault of faults) checkChoice("the fault", fault, faultClasses)
   checkCount("nodes", nodes, 1)
   demand(only !== undefined || seeds >= 1, "seeds must be 1 or more")

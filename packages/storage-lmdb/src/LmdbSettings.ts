@@ -150,3 +150,13 @@ export const resolveSettings = Effect.fnUntraced(
     }
   }
 )
+
+export const lmdbOptionNames: Readonly<Record<keyof LmdbSettings, unknown>> = {
+  ...lmdbSettings,
+  log: true,
+  segmentBytes: true,
+  commitTimeout: true,
+  directory: true,
+  existing: true,
+  lock: true
+}

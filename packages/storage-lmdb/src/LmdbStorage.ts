@@ -7,7 +7,7 @@
  */
 import type { StartError, StorageFailed } from "@distkv/core"
 import { InvalidRequest, LogStore, StateStore } from "@distkv/core"
-import { AnnounceClose, sleepUntilTick, StorageOptions } from "@distkv/core/internal"
+import { AnnounceClose, refuseUnknownOptions, sleepUntilTick, StorageOptions } from "@distkv/core/internal"
 import { checkDirectory, removeLeftovers } from "@distkv/files"
 import { holdFileThreads, makeDataDirectory } from "@distkv/files/internal"
 import type { Config, Scope } from "effect"
@@ -30,7 +30,7 @@ import { type EnvironmentOptions, openEnvironment, prepareFiles } from "./lmdb/E
 import { requireLmdb } from "./lmdb/Library.ts"
 import { MetaRows } from "./lmdb/MetaRows.ts"
 import type { LmdbSettings, Resolved } from "./LmdbSettings.ts"
-import { defaultCommitTimeoutMs, resolveSettings, settingsConfig } from "./LmdbSettings.ts"
+import { defaultCommitTimeoutMs, lmdbOptionNames, resolveSettings, settingsConfig } from "./LmdbSettings.ts"
 import { LmdbState } from "./LmdbState.ts"
 import { LmdbLog } from "./log/LmdbLog.ts"
 import type { LogBackend } from "./log/LogBackend.ts"
@@ -52,7 +52,9 @@ export type { Defragmented } from "./space/Defragment.ts"
  * commits in progress.
  */
 export const layer = (settings: LmdbSettings): Layer.Layer<LogStore | StateStore, StartError> =>
-  Layer.effectContext(openForNode(settings))
+  Layer.effectContext(
+    Effect.andThen(refuseUnknownOptions("LmdbStorage", settings, lmdbOptionNames), openForNode(settings))
+  )
 
 /**
  * The same layer, with settings from Effect's `Config` under the names that `distkv start` uses: `DISTKV_DATA_DIR`

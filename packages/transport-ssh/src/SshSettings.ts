@@ -232,3 +232,29 @@ export const withTiming = (
 /** How often connections are checked, in milliseconds. */
 export const computeTickMs = (timing: { readonly electionTimeoutMs: number }): number =>
   timing.electionTimeoutMs / ticksPerTimeout
+
+export const sshOptionNames: Readonly<Record<keyof SshTransportOptions, unknown>> = {
+  ...sshSettings,
+  host: true,
+  port: true,
+  electionTimeout: true,
+  heartbeat: true,
+  sendBufferBytes: true,
+  loginGrace: true,
+  maxUnauthenticated: true,
+  maxUnauthenticatedPerSource: true,
+  maxAuthTries: true,
+  handshakesPerSecond: true,
+  penalty: true,
+  rekeyAfter: true,
+  rekeyBytes: true,
+  keyPollInterval: true,
+  dataDir: true,
+  advertise: true,
+  secret: true,
+  secretFile: true,
+  keyType: true,
+  comment: true,
+  dualStack: true,
+  onTunnel: true
+}

@@ -12,7 +12,14 @@ import {
   StorageFailed,
   Transport
 } from "@distkv/core"
-import { findTickDelay, formatHostPort, maxTimerMs, MemberLanes, TransportOptions } from "@distkv/core/internal"
+import {
+  findTickDelay,
+  formatHostPort,
+  maxTimerMs,
+  MemberLanes,
+  refuseUnknownOptions,
+  TransportOptions
+} from "@distkv/core/internal"
 import { type Config, Context, Effect, Layer, Queue, Redacted, type Scope } from "effect"
 import { randomBytes } from "node:crypto"
 import { hostname } from "node:os"
@@ -27,7 +34,14 @@ import { SshMeetings } from "./meetings/SshMeetings.ts"
 import { Introduction } from "./secrets/Introduction.ts"
 import { deriveMac, readSecrets } from "./secrets/Secrets.ts"
 import { type Log, SshCounters } from "./SshLog.ts"
-import { computeTickMs, optionsConfig, resolveSettings, type SshTransportOptions, withTiming } from "./SshSettings.ts"
+import {
+  computeTickMs,
+  optionsConfig,
+  resolveSettings,
+  sshOptionNames,
+  type SshTransportOptions,
+  withTiming
+} from "./SshSettings.ts"
 import { encryption } from "./wire/Encryption.ts"
 
 export type { SshTransportOptions, Trust } from "./SshSettings.ts"
@@ -85,6 +99,7 @@ export class SshTransport extends Context.Service<SshTransport, {
 const make = Effect.fnUntraced(function*(
   options: SshTransportOptions
 ): Effect.fn.Return<Context.Context<Transport | SshTransport>, StartError, Scope.Scope> {
+  yield* refuseUnknownOptions("SshTransport", options, sshOptionNames)
   const settings = yield* resolveSettings(options)
   const run = Effect.runForkWith(yield* Effect.context())
   const log: Log = (level, message) => void run(writers[level](message))

@@ -89,9 +89,12 @@ dot stands for a nested object, so \`raft.port\` is \`{ raft: { port } }\`.
 | \`ServerLayer.config\` | Effect's \`Config\`, which by default has the environment variables |
 | \`DistKvLayer.config\` with \`SshTransport.config\` and \`LmdbStorage.config\` | the same, without the settings of HTTP and Redis |
 
-**A node warns of each \`DISTKV_*\` variable that has no effect on it**, and suggests a name for a misspelt one.
-The variables of [connection flags](cli.md#connection-flags) and of Kubernetes' Services get no warning. An empty variable
-counts as unset. If a variable changes what a command writes or deletes, the command says so on standard error.
+A node refuses an unknown option. It refuses a \`DISTKV_*\` variable that looks misspelt, and one for peers, secrets,
+tokens or backups that it would not use. It warns of any other that has no effect. Stores in memory, and the children of
+\`distkv run\` and \`distkv/register\`, refuse no variable. An empty variable counts as unset.
+
+Only nodes and [connections](cli.md#connection-flags) have variables. A command refuses a variable that is named after
+another of its flags, such as \`DISTKV_TTL\`, unless that flag is given.
 
 Write durations as \`300ms\` or \`1s\`. In flags and variables, write sizes as \`268435456\` or \`256MiB\`; in code, they are
 numbers of bytes. To give a list, repeat the flag, or separate the items of the variable by commas.`

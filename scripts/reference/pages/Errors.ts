@@ -56,8 +56,8 @@ exit with 0 instead.
 ## Errors as JSON
 
 With \`--json\`, a command prints its failure as one object on standard error, with \`code\`, \`message\`, \`applied\` and the
-error's own fields. If a command fails midway, \`applied\` is \`"unknown"\`, and after a long delete \`deleted\` says how many keys are gone. \`variables\` names the environment
-variables that changed a write. Commands have these further codes:
+error's own fields. If a command fails midway, \`applied\` is \`"unknown"\`, and after a long delete \`deleted\` says how many keys are gone.
+Commands have these further codes:
 
 | code | meaning |
 |---|---|
@@ -66,7 +66,7 @@ variables that changed a write. Commands have these further codes:
 | \`OutputFailed\` | Its output could not be written, but its changes remain in effect. |
 | \`Unreachable\` | No node could be reached. |
 | \`Defect\` | You have found a bug in distkv. |
-| \`Notice\` | The command succeeded, and reports its \`variables\`. |`
+| \`Notice\` | The command succeeded, and reports its \`notices\`. |`
 
 export const renderErrors = async ({ checker, findType }: PromiseApi): Promise<string> => {
   const { httpStatus } = await load<{ httpStatus: Record<string, number> }>("core/src/domain/HttpStatus.ts")

@@ -43,7 +43,7 @@ const readReadyFile = ({ shell }: Site, id: string): { http: string; raft: strin
 const prepareKeys = async ({ shell }: Site): Promise<void> => {
   await Promise.all([
     shell.run("init", { flags: { "data-dir": "a", "key-type": "ed25519" } }),
-    shell.run("init", { variables: { "data-dir": "b", "key-type": "ed25519" } }),
+    shell.run("init", { variables: { "data-dir": "b" } }),
     shell.run("init", { flags: { "data-dir": "client" } })
   ])
   const [client] = await Promise.all([
@@ -57,25 +57,23 @@ const prepareKeys = async ({ shell }: Site): Promise<void> => {
 
 const useEntries = async (ask: Ask): Promise<void> => {
   const { revision } = JSON.parse(await ask("set", ["k/1", "one"], { create: true, ttl: "1h", json }))
-  await Promise.all([ask("lease grant", ["1h"], { id: 7 }), ask("lease grant", ["1h"], {}, { variables: { id: 8 } })])
+  await Promise.all([ask("lease grant", ["1h"], { id: 7 }), ask("lease grant", ["1h"], { id: 8 })])
   await Promise.all([
     ask("set", ["k/1", "two"], { "if-revision": revision, lease: 7 }),
-    ask("set", ["k/2", "two"], {}, { variables: { create: true, lease: 8 } })
+    ask("set", ["k/2", "two"], { create: true, lease: 8 })
   ])
   const past = { consistency: "stale", "at-revision": revision }
   const page = { limit: 1, "keys-only": true, reverse: true } as const
-  const [first, again, last, lastAgain, count, countAgain, shown, leases] = await Promise.all([
+  const [first, last, count, countAgain, shown, leases] = await Promise.all([
     ask("get", ["k/1"], past),
-    ask("get", ["k/1"], {}, { variables: past }),
     ask("list", ["k/"], { ...page, consistency: "lease" }),
-    ask("list", ["k/"], {}, { variables: page }),
     ask("list", ["k/"], { count: true, "at-revision": revision }),
-    ask("list", ["k/"], {}, { variables: { count: true } }),
+    ask("list", ["k/"], { count: true }),
     ask("lease show", ["7"]),
     ask("lease list", [], {}, { variables: { json } }),
     ask("lease keepalive", ["7"])
   ])
-  assert.deepStrictEqual([first, again, last, lastAgain], ["one", "one", "k/2\n", "k/2\n"])
+  assert.deepStrictEqual([first, last], ["one", "k/2\n"])
   assert.deepStrictEqual([count, countAgain], ["1\n", "2\n"])
   assert.include(shown, "k/1")
   expect(JSON.parse(leases)).toEqual(expect.arrayContaining(["7", "8"].map((id) => expect.objectContaining({ id }))))
@@ -84,9 +82,7 @@ const useEntries = async (ask: Ask): Promise<void> => {
 const useWatches = async ({ shell }: Site, { timeout: _, ...flags }: Flags): Promise<void> => {
   const calls: ReadonlyArray<readonly [Call, string]> = [
     [{ flags: { ...flags, "since-revision": 1 } }, "one"],
-    [{ flags, variables: { "since-revision": 1 } }, "one"],
-    [{ flags: { ...flags, initial: true } }, "two"],
-    [{ flags, variables: { initial: true } }, "two"]
+    [{ flags: { ...flags, initial: true } }, "two"]
   ]
   await Promise.all(
     calls.map(async ([call, text]) => stop(await shell.start("watch", { ...call, args: ["k/"] }, text)))
@@ -98,7 +94,6 @@ const useLocks = async (ask: Ask): Promise<void> => {
   const terms = { ttl: "60s", wait: "60s" }
   const printed = await Promise.all([
     ask("lock", ["job", ...command], { ...terms, permits: 2 }),
-    ask("lock", ["job", ...command], {}, { variables: { ...terms, permits: 2 } }),
     ask("elect", ["job", "me", ...command], terms)
   ])
   for (const text of printed) assert.match(text, /^\d+ \w+\/job\//m)
@@ -107,7 +102,6 @@ const useLocks = async (ask: Ask): Promise<void> => {
 const useBench = async (ask: Ask): Promise<void> => {
   const load = { clients: 1, duration: "100ms", "warm-up": "10ms", "value-size": 8, "read-ratio": 0.5, keys: 2 }
   await ask("bench", [], { ...load, consistency: "stale" })
-  await ask("bench", [], {}, { variables: load })
 }
 
 const useDeletes = async ({ shell }: Site, ask: Ask): Promise<void> => {
@@ -120,12 +114,12 @@ const useDeletes = async ({ shell }: Site, ask: Ask): Promise<void> => {
   const { revision, succeeded } = JSON.parse(await ask("txn", ["txn.json"], { json }))
   assert.isTrue(succeeded)
   await ask("backup", ["saved.backup"])
-  const count = async (args: ReadonlyArray<string>, flags: Flags, variables: Flags = {}) =>
-    Number(JSON.parse(await ask("delete", args, { ...flags, json }, { variables })).deleted)
-  await ask("delete", ["t"], {}, { variables: { "if-revision": 1 }, status: 4 })
+  const count = async (args: ReadonlyArray<string>, flags: Flags) =>
+    Number(JSON.parse(await ask("delete", args, { ...flags, json })).deleted)
+  await ask("delete", ["t"], { "if-revision": 1 }, { status: 4 })
   assert.strictEqual(await count(["t"], { "if-revision": revision }), 1)
   assert.strictEqual(await count(["k/"], { prefix: true }), 1)
-  await Promise.all([count([], { all: true }), count([], {}, { all: true }), ask("compact", [revision])])
+  await Promise.all([count([], { all: true }), ask("compact", [revision])])
 }
 
 /** The command line reaches a node by HTTPS with a token, by SSH, or through its data directory. */
@@ -135,7 +129,7 @@ const useConnections = async (site: Site, ask: Ask, fingerprint: string): Promis
   const rights = { role: "read", prefix: "k/", expires: "1d" }
   await ask("token create", ["root"], { role: "admin" })
   const { token } = JSON.parse(await ask("token create", ["one"], { ...rights, json }))
-  await ask("token create", ["two"], {}, { variables: rights })
+  await ask("token create", ["two"], rights)
   fs.writeFileSync(join(shell.directory, "one.token"), token)
   const key = fs.readFileSync(join(shell.directory, "a", "id_ed25519.pub"), "utf8")
   fs.writeFileSync(join(shell.directory, "known"), `[127.0.0.1]:${raft.split(":")[1]} ${key}`)
@@ -164,8 +158,6 @@ const useMembers = async (site: Site, ask: Ask): Promise<Running> => {
   const stranger = { address: collector, "public-key": "client/id_ed25519.pub", learner: true } as const
   await ask("member add", ["c"], stranger)
   await ask("member remove", ["c"], { force: true })
-  await ask("member add", ["d"], {}, { variables: stranger })
-  await ask("member remove", ["d"], {}, { variables: { force: true } })
   const node = { ...listNodeFlags(site, "b"), "advertise-http": `https://${collector}` }
   const conflicts: ReadonlyArray<Call> = [
     { flags: { ...node, join: raft }, variables: { bootstrap: true } },
@@ -196,9 +188,9 @@ const useStoppedNodes = async ({ collector, shell }: Site, fingerprint: string):
   ])
   await Promise.all([
     shell.run("restore", { args: ["saved.backup"], flags: { ...restore("e"), "no-tokens": true } }),
-    shell.run("restore", { args: ["saved.backup"], variables: { ...restore("f"), "no-tokens": true } }),
+    shell.run("restore", { args: ["saved.backup"], flags: { "no-tokens": true }, variables: restore("f") }),
     shell.run("recover", { flags: { ...files("a"), "force-new-cluster": true, timeout: "5s" } }),
-    shell.run("recover", { variables: { ...files("b"), "force-new-cluster": true } })
+    shell.run("recover", { flags: { "force-new-cluster": true }, variables: files("b") })
   ])
 }
 
@@ -206,9 +198,9 @@ const useAlone = async ({ shell }: Site): Promise<void> => {
   assert.include(await shell.run("", { flags: { help: true } }), "USAGE")
   assert.match(await shell.run("", { flags: { version: true } }), /^\d+\.\d+\.\d+\n$/)
   assert.include(await shell.run("", { flags: { completions: "bash" } }), "transfer")
-  const demo = { nodes: 1, http: anyPort, raft: anyPort }
-  await stop(await shell.start("demo", { flags: { ...demo, dir: "first" } }, "is ready"))
-  await stop(await shell.start("demo", { variables: { ...demo, dir: "second" } }, "is ready"))
+  const demo = { http: anyPort, raft: anyPort }
+  await stop(await shell.start("demo", { flags: { ...demo, nodes: 1, dir: "first" } }, "is ready"))
+  await stop(await shell.start("demo", { flags: { nodes: 1, dir: "second" }, variables: demo }, "is ready"))
   assert.includeMembers(fs.readdirSync(shell.directory), ["first", "second"])
 }
 

@@ -75,7 +75,13 @@ it("a replica founds a cluster, and a node in a thread joins it", async () => {
 
 it("a node waits until it is told to join, and then takes over", async () => {
   const secret = randomUUID()
-  await using c = await open({ ...describeNode("c"), secret, peers: undefined, storage: { log: "lmdb" } })
+  await using c = await open({
+    ...describeNode("c"),
+    secret,
+    bootstrap: true,
+    peers: undefined,
+    storage: { log: "lmdb" }
+  })
   await using d = await open({ ...describeNode("d"), secret, bootstrap: false, awaitReady: false, trust: "members" })
   expect(await d.join((await c.status()).address, { ...call, learner: true })).toMatchObject({ standing: "learner" })
   await c.members.promote("d", { ...call, force: true })

@@ -62,3 +62,9 @@ export interface InternalOptions {
   /** Finds the addresses of a name. Default: the system's resolver. */
   readonly resolve?: (host: string) => Promise<ReadonlyArray<string>>
 }
+
+export const clientOptionNames: Readonly<Record<keyof (ClientOptions & InternalOptions), true>> = {
+  ...{ endpoints: true, token: true, tokenFile: true, ssh: true, webSocket: true },
+  ...{ ca: true, caFile: true, cert: true, key: true, certFile: true, keyFile: true },
+  ...{ tokenEndpoints: true, renew: true, local: true, resolve: true }
+}

@@ -1,10 +1,10 @@
 /** Makes the chooser of a client from its options. Nothing is connected before the first call. */
-import { capture, type InvalidRequest } from "@distkv/core/internal/contract"
+import { capture, type InvalidRequest, refuseUnknownOptions } from "@distkv/core/internal/contract"
 import { Effect, type Scope } from "effect"
 import type { Chooser } from "../choice/Chooser.ts"
 import type { ClusterEvents } from "../choice/ChosenCluster.ts"
 import type { Resolve } from "../choice/Job.ts"
-import type { ClientOptions } from "../connections/ClientOptions.ts"
+import { clientOptionNames, type ClientOptions } from "../connections/ClientOptions.ts"
 import { type Endpoint, endpointsOf } from "../connections/Endpoint.ts"
 import { makeChooser, makeTimers } from "./Cluster.ts"
 import { NodeLink, type Protocols } from "./NodeLink.ts"
@@ -78,7 +78,10 @@ export const connect = (
       ? { ...capture(given), ssh: given.ssh }
       : { endpoints: [...given] }
     return Effect.flatMap(
-      Effect.fromResult(endpointsOf(options)),
+      Effect.andThen(
+        refuseUnknownOptions("the client", options, clientOptionNames),
+        () => Effect.fromResult(endpointsOf(options))
+      ),
       (endpoints) => connectTo(endpoints, options.webSocket === false ? Infinity : httpCalls)
     )
   })

@@ -7,13 +7,26 @@ import {
   flawOfTiming,
   limitSettings,
   nodeSettings,
+  platformSettings,
+  replicaSettings,
   type Settings,
-  type SettingsInput
+  type SettingsInput,
+  startSettings
 } from "../DistKvSettings.ts"
 import * as Setting from "../Setting.ts"
+import { refuseUnknownOptions } from "../UnknownOptions.ts"
 import { plainStart, resolveReplica } from "./ReplicaSettings.ts"
 
 export const invalid = (flaw: string) => new InvalidRequest({ message: `invalid settings: ${flaw}` })
+
+export const checkSettingNames = Effect.fnUntraced(function*(
+  input: SettingsInput
+): Effect.fn.Return<void, InvalidRequest> {
+  const known = { ...nodeSettings, ...replicaSettings, ...platformSettings, ...backupSettings, ...clockSettings }
+  yield* refuseUnknownOptions("settings", input, { ...known, limits: true })
+  yield* refuseUnknownOptions("settings.limits", input.limits, limitSettings)
+  yield* refuseUnknownOptions("settings.start", input.start, { ...startSettings, join: true })
+})
 
 /** Checks settings and fills in the defaults. */
 export const checkSettings = Effect.fnUntraced(function*(

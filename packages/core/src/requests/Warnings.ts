@@ -1,9 +1,7 @@
-/** Warnings about calls and options that are accepted, but are probably mistakes. */
+/** Warnings about calls that are accepted, but are probably mistakes. */
 import { Effect } from "effect"
-import { findUnknownNames } from "../domain/calls/Capture.ts"
 import { monotonicMs } from "../domain/Milliseconds.ts"
 import type { Op, Txn, TxnRange } from "../Txn.ts"
-import { isObject } from "./Checks.ts"
 import { identifyStore } from "./StoreIdentity.ts"
 
 const quietMs = 10_000
@@ -22,17 +20,6 @@ export const warnSparingly = (kv: object, topic: string, message: string): Effec
     if (++burst.count > mostWarnings) return Effect.logDebug(message)
     const note = ` (for up to ${quietMs / 1000} s, further warnings of this kind are logged at the level debug)`
     return Effect.logWarning(burst.count === mostWarnings ? message + note : message)
-  })
-
-/** Warns of each field that `known` does not have. */
-export const warnOfUnknownOptions = (path: string, given: unknown, known: object): Effect.Effect<void> =>
-  Effect.suspend(() => {
-    const names = Object.keys(known)
-    return Effect.forEach(
-      isObject(given) ? findUnknownNames(given, new Set(names)) : [],
-      (name) => Effect.logWarning(`the unknown option ${path}.${name} is ignored; ${path} has: ${names.join(", ")}`),
-      { discard: true }
-    )
   })
 
 /** An empty `from` is often a variable that was not set. The range has not been checked. */

@@ -47,12 +47,11 @@ const buildNode = (options: NodeOptions, terms: string | null): Build =>
     const flaw = findFlaw(options, table) ?? (terms === null ? table.describeNestedOption(options) : undefined)
     if (flaw !== undefined) return yield* invalid(flaw)
     const { shared: _, ...own } = omitStartOptions(options)
-    const { describeUnaskedFounding, expectClose, foundsUnasked, openNode, toServerOptions } = yield* Effect.promise(
+    const { expectClose, openNode, refuseUnaskedFounding, toServerOptions } = yield* Effect.promise(
       loadOpenedNode
     )
-    yield* table.warnOfUnreadVariables("open", options)
-    const aloneWithSecret = describeUnaskedFounding("Set peers (is a variable unset?), or bootstrap: true")
-    if (foundsUnasked(own)) yield* Effect.logWarning(aloneWithSecret)
+    yield* table.checkUnreadVariables("open", options)
+    yield* refuseUnaskedFounding(own, own.dataDir)
     const { context, isInThread, redisUrl, url } = yield* openNode(
       toServerOptions(own),
       (own.http ?? false) !== false,

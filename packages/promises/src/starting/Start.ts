@@ -7,8 +7,8 @@ import {
   findUnknownName,
   LockHolder,
   readMillis,
-  storeCalls,
-  warnOfUnknownOptions
+  refuseUnknownOptions,
+  storeCalls
 } from "@distkv/core/internal/contract"
 import { Clock, Context, Effect, type Exit, identity, type Scope } from "effect"
 import { type Surroundings, surroundingsKey } from "../adapters/Surroundings.ts"
@@ -87,10 +87,10 @@ const listenNames: Names<Listen> = { host: true, port: true }
 const sshNames: Names<SshOptions> = { keyFile: true, agent: true, hostKeys: true, knownHostsFile: true }
 
 /** The server looks at the other nested options. */
-const warnOfNested = (options: object): Effect.Effect<void> =>
+const checkNested = (options: object): Effect.Effect<void, Failure> =>
   Effect.forEach(
     Object.entries({ raft: listenNames, http: listenNames, ssh: sshNames }),
-    ([name, known]) => warnOfUnknownOptions(name, Reflect.get(options, name), known),
+    ([name, known]) => refuseUnknownOptions(name, Reflect.get(options, name), known),
     { discard: true }
   )
 
@@ -218,7 +218,7 @@ export const start = async (
   const ready = ({ kv }: Started) =>
     waits ? Effect.provideService(awaitReady({ timeout }), ServiceKey, kv) : Effect.void
   const started: Started = unwrap(
-    await service.acquire(Effect.tap(Effect.andThen(warnOfNested(options), build), ready))
+    await service.acquire(Effect.tap(Effect.andThen(checkNested(options), build), ready))
   )
   // A span needs the fiber that direct calls do without.
   const twin = spans?.wrap(makeTwin({ ...started, direct: null }, runner, service)) ??

@@ -20,6 +20,7 @@ try {
     dataDir: "data",
     thread: process.argv[2] === "thread",
     secretFile: "secret",
+    bootstrap: true,
     raft: { host: "localhost", port: 0 },
     http: { host: "localhost", port: 0 },
     logLevel: "info",

@@ -20,3 +20,10 @@ export interface BucketOptions {
   /** Default: `AWS_REGION`, `AWS_DEFAULT_REGION`, or `us-east-1`. */
   readonly region?: string | undefined
 }
+
+export const bucketOptionNames: Readonly<Record<keyof BucketOptions, true>> = {
+  url: true,
+  credentials: true,
+  endpoint: true,
+  region: true
+}

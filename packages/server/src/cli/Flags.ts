@@ -8,7 +8,7 @@ import { parseNodeUrl } from "@distkv/client/internal"
 import { defaultDataDir, environmentName, SettingText } from "@distkv/core/internal"
 import { Duration, Option } from "effect"
 import { type Command, type Completions, Flag, GlobalFlag } from "effect/cli"
-import { readVariable, type VariableUse } from "./FlagVariables.ts"
+import { hasVariable, readVariable } from "./FlagVariables.ts"
 
 /** The completions for the values of flags, by the flags' names. */
 export const flagCompletions = new Map<string, Completions.FlagType>()
@@ -32,54 +32,50 @@ const makeFlag = <A>(name: string, notation: SettingText.Notation<A>, descriptio
   )
 }
 
-const withVariableHint = (description: string, name: string, use: VariableUse, suffix = ""): string =>
-  use === "none" ? description : `${description} [env: ${environmentName(name)}${suffix}]`
+const withVariableHint = (description: string, name: string, suffix = ""): string =>
+  hasVariable(name) ? `${description} [env: ${environmentName(name)}${suffix}]` : description
 
 /** A flag whose value is written in `notation`. A flag that is on or off needs no value. */
 export const valued = <A>(
   name: string,
   notation: SettingText.Notation<A>,
-  description: string,
-  use: VariableUse = "silent"
+  description: string
 ): Flag.Flag<A> => {
   const flag = Flag.withDefault(
-    makeFlag(name, notation, withVariableHint(description, name, use)),
-    readVariable(name, notation, use)
+    makeFlag(name, notation, withVariableHint(description, name)),
+    readVariable(name, notation)
   )
   // The argument after such a flag is never its value.
   return chooseCompletion(notation)?._tag === "Boolean" ? Flag.withOptionalValue(flag, "true") : flag
 }
 
 /** A flag that is on or off, and off by default. */
-export const toggle = (name: string, description: string, use?: VariableUse): Flag.Flag<boolean> =>
-  Flag.withDefault(valued(name, SettingText.toggle, description, use), false)
+export const toggle = (name: string, description: string): Flag.Flag<boolean> =>
+  Flag.withDefault(valued(name, SettingText.toggle, description), false)
 
 /** A flag with a whole number of at least `minimum`; undefined if it is not given. */
 export const count = (
   name: string,
   minimum: number,
-  description: string,
-  use?: VariableUse
-): Flag.Flag<number | undefined> => orUndefined(valued(name, SettingText.wholeFrom(minimum), description, use))
+  description: string
+): Flag.Flag<number | undefined> => orUndefined(valued(name, SettingText.wholeFrom(minimum), description))
 
 /** A flag with one of several words. */
 export const choice = <const Word extends string>(
   name: string,
   words: ReadonlyArray<Word>,
-  description: string,
-  use?: VariableUse
-): Flag.Flag<Word> => valued(name, SettingText.oneOf(...words), description, use)
+  description: string
+): Flag.Flag<Word> => valued(name, SettingText.oneOf(...words), description)
 
 /** A flag that can be repeated. Its environment variable holds all values, separated by commas. */
 export const repeated = <A>(
   name: string,
   notation: SettingText.Notation<A>,
-  description: string,
-  use: VariableUse = "silent"
+  description: string
 ): Flag.Flag<ReadonlyArray<A>> =>
-  makeFlag(name, notation, withVariableHint(`${description}; repeatable`, name, use, ", comma-separated")).pipe(
+  makeFlag(name, notation, withVariableHint(`${description}; repeatable`, name, ", comma-separated")).pipe(
     Flag.atLeast(1),
-    Flag.withDefault(readVariable(name, SettingText.listOf(notation), use))
+    Flag.withDefault(readVariable(name, SettingText.listOf(notation)))
   )
 
 /** Makes a flag optional; undefined if it is not given. */
@@ -108,7 +104,7 @@ export const defaultUrls: ReadonlyArray<string> = ["http://127.0.0.1:11000"]
 
 /** `Credentials.ts` reads the variables of these flags, because any flag comes before all of them. */
 const credential = (name: string, notation: SettingText.Notation<string>, description: string) =>
-  orUndefined(makeFlag(name, notation, withVariableHint(description, name, "silent")))
+  orUndefined(makeFlag(name, notation, withVariableHint(description, name)))
 
 /** The nodes to contact, and how. If one cannot be reached, the next one is tried. */
 export const endpoints = {

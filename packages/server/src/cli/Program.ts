@@ -32,7 +32,6 @@ import { withDotEnv } from "./DotEnvVariables.ts"
 import { ExitStatus, failed, statusForExit } from "./ExitStatus.ts"
 import { failureJson, failureLine, wantsJson } from "./Failure.ts"
 import { Json } from "./Flags.ts"
-import { VariableReporter } from "./FlagVariables.ts"
 import { NoticeReporter } from "./Notices.ts"
 import { checkOutput, noteLine } from "./Output.ts"
 import { handleSignalsAsInit } from "./Signals.ts"
@@ -84,43 +83,35 @@ const services = (json: boolean) =>
 /** True if the presenter has already printed the error. */
 const isPrinted = (error: unknown): boolean => CliError.isCliError(error) && error._tag === "ShowHelp"
 
-/** With `--json`, standard error has at most one object: the failure, or a notice. Either lists the variables. */
+/** With `--json`, standard error has at most one object: the failure, or a notice. Either lists the notices. */
 const reportAsJson = Effect.fnUntraced(function*(
   cause: Cause.Cause<unknown> | undefined,
-  variables: ReadonlyArray<string>,
   notices: ReadonlyArray<string>
 ): Effect.fn.Return<void> {
-  if (cause === undefined && variables.length + notices.length === 0) return
-  const taken = variables.length === 0 ? [] : [`flags were taken from ${variables.join(", ")}`]
-  const report = cause === undefined
-    ? { code: "Notice", message: [...notices, ...taken].join("; ") }
-    : yield* failureJson(cause)
-  yield* noteLine(
-    JSON.stringify({ ...report, ...(variables.length > 0 && { variables }), ...(notices.length > 0 && { notices }) })
-  )
+  if (cause === undefined && notices.length === 0) return
+  const report = cause === undefined ? { code: "Notice", message: notices.join("; ") } : yield* failureJson(cause)
+  yield* noteLine(JSON.stringify({ ...report, ...(notices.length > 0 && { notices }) }))
 })
 
 /** Runs the command line, reports a failure on standard error, and returns the exit status. */
 export const run = Effect.fnUntraced(function*(args: ReadonlyArray<string>): Effect.fn.Return<ExitStatus> {
   const json = yield* wantsJson(args)
-  const variables: Array<string> = []
   const notices: Array<string> = []
-  const collectIn = (list: Array<string>) => (text: string) => Effect.sync(() => void list.push(text))
+  const collect = (text: string) => Effect.sync(() => void notices.push(text))
   const exit = yield* Command.runWith(command, { version })(args).pipe(
     // A node that cannot save its data while it closes can only report that as a defect, but it is no bug.
     Effect.catchDefect((defect) => isStorageFailed(defect) ? failed(defect.message) : Effect.die(defect)),
     Effect.andThen(checkOutput),
     withDotEnv(args),
     Effect.provide(services(json)),
-    Effect.provideService(VariableReporter, json ? collectIn(variables) : yield* VariableReporter),
-    Effect.provideService(NoticeReporter, json ? collectIn(notices) : yield* NoticeReporter),
+    Effect.provideService(NoticeReporter, json ? collect : yield* NoticeReporter),
     Effect.exit
   )
   const cause = Exit.isFailure(exit) ? exit.cause : undefined
   if (cause !== undefined && (Cause.hasInterruptsOnly(cause) || isPrinted(Cause.squash(cause)))) {
     return statusForExit(exit)
   }
-  if (json) yield* reportAsJson(cause, variables, notices)
+  if (json) yield* reportAsJson(cause, notices)
   else if (cause !== undefined) yield* noteLine(failureLine(cause))
   return statusForExit(exit)
 })

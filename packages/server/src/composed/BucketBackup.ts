@@ -4,16 +4,16 @@ import {
   capture,
   isOutdated,
   MakeBackup,
+  refuseUnknownOptions,
   StorageOptions,
-  TransportOptions,
-  warnOfUnknownOptions
+  TransportOptions
 } from "@distkv/core/internal"
 import { beginSettingAside } from "@distkv/storage-lmdb/internal"
 import { keyFiles } from "@distkv/transport-ssh/internal"
 import { type Config, Effect, Layer, Predicate, type Scope } from "effect"
 import { resolve } from "node:path"
 import { openBackup } from "../backup/BackupLayer.ts"
-import type { BucketOptions } from "../bucket/BucketOptions.ts"
+import { bucketOptionNames, type BucketOptions } from "../bucket/BucketOptions.ts"
 import { assembleOptions, readValues, refuseConfig } from "../options/ConfiguredOptions.ts"
 import { settingTable } from "../options/SettingTable.ts"
 
@@ -21,14 +21,6 @@ import { settingTable } from "../options/SettingTable.ts"
 export interface Options extends BucketOptions {
   /** The folder for the backup's working files, if the storage is not `LmdbStorage`, whose directory has them. */
   readonly directory?: string | undefined
-}
-
-const names: Record<keyof Options, true> = {
-  url: true,
-  credentials: true,
-  endpoint: true,
-  region: true,
-  directory: true
 }
 
 /** Opening a large store on a slow disk can take a while. */
@@ -48,7 +40,7 @@ const make = Effect.fnUntraced(function*(options: Options): Effect.fn.Return<Mak
   if (!Predicate.hasProperty(options, "url") || typeof options.url !== "string") {
     return yield* new InvalidRequest({ message: "BucketBackup needs a url: s3://bucket/prefix or file:///path" })
   }
-  yield* warnOfUnknownOptions("backup", options, names)
+  yield* refuseUnknownOptions("BucketBackup", options, { ...bucketOptionNames, directory: true })
   const backupFor = yield* openBackup(options)
   const warning = yield* Effect.forkScoped(Effect.delay(Effect.logWarning(unused), unusedAfter))
   return Effect.fnUntraced(function*(settings) {

@@ -1,13 +1,19 @@
 /** Applies and checks the variables around a node that a program composes from Layers. */
-import { settingsConfig, type SettingsInput, type StartError } from "@distkv/core"
+import { type InvalidRequest, settingsConfig, type SettingsInput, type StartError } from "@distkv/core"
 import { backupSettings, MakeBackup, StorageOptions, TransportOptions } from "@distkv/core/internal"
 import { type Config, Effect, Layer, References } from "effect"
 import { warnOfFleetingDisk } from "../assembly/FleetingDisk.ts"
-import { isGiven, warnOfUnreadVariables } from "../options/CodeOptions.ts"
+import { checkUnreadVariables, isGiven } from "../options/CodeOptions.ts"
 import { assembleOptions, logLevels, readValues } from "../options/ConfiguredOptions.ts"
 import { settingTable } from "../options/SettingTable.ts"
+import {
+  type FindReason,
+  judgeVariables,
+  logWarnings,
+  reportFindings,
+  unlessReadBy
+} from "../options/VariableChecks.ts"
 import { listVariables } from "../options/Variables.ts"
-import { type FindReason, listVariableWarnings, logWarnings, unlessReadBy } from "../options/VariableWarnings.ts"
 
 /** What the node and the Layers below it have been given, in the form of a server's options. */
 const collectOptions = Effect.fnUntraced(function*(settings: SettingsInput) {
@@ -16,9 +22,11 @@ const collectOptions = Effect.fnUntraced(function*(settings: SettingsInput) {
 })
 
 /** For `DistKvLayer(settings)` on disk. */
-export const checkGivenSettings = Effect.fnUntraced(function*(settings: SettingsInput): Effect.fn.Return<void> {
+export const checkGivenSettings = Effect.fnUntraced(function*(
+  settings: SettingsInput
+): Effect.fn.Return<void, InvalidRequest> {
   const options = yield* collectOptions(settings)
-  yield* warnOfUnreadVariables("DistKvLayer(settings)", options)
+  yield* checkUnreadVariables("DistKvLayer(settings)", options)
   if (options.dataDir !== undefined) yield* warnOfFleetingDisk(options.dataDir, settings)
 })
 
@@ -37,10 +45,10 @@ const reportHttp = (value: string): Effect.Effect<void> =>
       "ServerLayer.config does"
   )
 
-/** Warns of the variables that `DistKvLayer.config` cannot honour, and gives the Layers for its backup and its log. */
+/** Reports the variables that `DistKvLayer.config` cannot honour, and gives the Layers for its backup and its log. */
 export const prepareConfiguredNode: Effect.Effect<
   Layer.Layer<never, StartError | Config.ConfigError>,
-  Config.ConfigError
+  Config.ConfigError | InvalidRequest
 > = Effect.gen(function*() {
   const [settings, variables] = [yield* settingsConfig, yield* listVariables]
   const options = yield* collectOptions(settings)
@@ -52,7 +60,9 @@ export const prepareConfiguredNode: Effect.Effect<
       ({ cause }) => Effect.as(Effect.logWarning(cause.message), {})
     )
   )
-  yield* logWarnings(listVariableWarnings(variables, explainUnused(options)))
+  const findings = judgeVariables(variables, explainUnused(options))
+  // A node in memory belongs to a test, which inherits the variables of its machine.
+  yield* options.storage === null ? logWarnings(findings.map(({ message }) => message)) : reportFindings(findings)
   if (variables["DISTKV_HTTP"]) yield* reportHttp(variables["DISTKV_HTTP"])
   if (options.dataDir !== undefined) yield* warnOfFleetingDisk(options.dataDir, settings)
   const log = logLevel === undefined ? Layer.empty : Layer.succeed(References.MinimumLogLevel, logLevels[logLevel])

@@ -23,7 +23,7 @@ const fromSettings = (settings: SettingsInput = {}): ReturnType<typeof CoreLayer
   const check = Effect.gen(function*() {
     if ((yield* StorageOptions) !== null) yield* (yield* loadEnvironment).checkGivenSettings(settings)
   })
-  return Layer.tap(Layer.provide(CoreLayer(settings), ownDisk()), () => check)
+  return Layer.provide(CoreLayer(settings), [ownDisk(), Layer.effectDiscard(check)])
 }
 
 const config: typeof CoreLayer.config = Layer.provide(

@@ -1,9 +1,10 @@
 /** Checks options that a program gives in code against the table of settings. */
+import type { InvalidRequest } from "@distkv/core"
 import { Effect, Predicate } from "effect"
 import { findValue, getPath, listPaths, setPath, type SettingRow } from "./SettingRow.ts"
 import { settingTable } from "./SettingTable.ts"
+import { areInherited, judgeVariables, reportFindings } from "./VariableChecks.ts"
 import { listEnvironment } from "./Variables.ts"
-import { listVariableWarnings, logWarnings } from "./VariableWarnings.ts"
 
 const listTopNames = (rows: ReadonlyArray<SettingRow>): ReadonlyArray<string> =>
   rows.flatMap(listPaths).map((path) => path.split(".", 1)[0]!).filter((name) => name !== "process")
@@ -36,8 +37,8 @@ export const liftNestedOptions = (options: object): object =>
 
 /** The other options by which a program can pass on what a variable says. */
 const substitutes: Readonly<Record<string, ReadonlyArray<string>>> = {
-  "peers": ["settings.start.peers"],
-  "join": ["settings.start.join"],
+  "peers": ["join", "settings.start.peers", "settings.start.join"],
+  "join": ["peers", "settings.start.join", "settings.start.peers"],
   "expect": ["settings.start.expect"],
   "bootstrap": ["settings.start"],
   "process.bootstrapIfNew": ["bootstrap", "settings.start"],
@@ -46,6 +47,7 @@ const substitutes: Readonly<Record<string, ReadonlyArray<string>>> = {
   "raft": ["transport.port"],
   "secretFile": ["secret", "transport.secret"],
   "secret": ["secretFile", "transport.secretFile"],
+  "redis.password": ["redis.passwordFile"],
   "redis.passwordFile": ["redis.password"]
 }
 
@@ -55,12 +57,12 @@ export const isGiven = (options: object, row: SettingRow): boolean =>
   [row.path.replace("process.", ""), ...substitutes[row.path] ?? []].map((path) => getPath(options, path))
     .some(Predicate.isNotUndefined)
 
-/** Warns of the variables that an operator has set in vain, because `caller` takes its options from code. */
-export const warnOfUnreadVariables = (caller: string, options: object): Effect.Effect<void> =>
+/** Reports the variables that an operator has set in vain, because `caller` takes its options from code. */
+export const checkUnreadVariables = (caller: string, options: object): Effect.Effect<void, InvalidRequest> =>
   Effect.suspend(() => {
     const variables = listEnvironment()
-    // `distkv/register` has read them, and has warned.
-    if (variables["DISTKV_REGISTERED"] !== undefined) return Effect.void
+    // Another node has read them, and has checked them.
+    if (areInherited(variables)) return Effect.void
     const reason = `${caller} reads no variables. Give this setting in its options`
-    return logWarnings(listVariableWarnings(variables, (row) => isGiven(options, row) ? undefined : reason))
+    return reportFindings(judgeVariables(variables, () => reason, (row) => isGiven(options, row)))
   })

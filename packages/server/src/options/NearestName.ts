@@ -19,3 +19,6 @@ const measureSimilarity = (a: string, b: string): number => {
 /** `known` must not be empty. */
 export const findNearestName = (name: string, known: Iterable<string>): string =>
   [...known].reduce((best, one) => measureSimilarity(name, one) > measureSimilarity(name, best) ? one : best)
+
+/** True for a probable misspelling. Two swapped letters in a short name are just within this limit. */
+export const isClose = (name: string, known: string): boolean => measureSimilarity(name, known) >= 0.55

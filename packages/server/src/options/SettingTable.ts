@@ -1,16 +1,16 @@
 /**
- * Every setting of a node that has a flag or a variable. The flags, the readers of variables, their warnings, the names
+ * Every setting of a node that has a flag or a variable. The flags, the readers of variables, their checks, the names
  * that `open` accepts and the reference all derive from this list.
  *
  * Processes of different versions compare the paths when they share a directory, so a path must not change.
  *
- * Each way of starting has its own defaults, and warns of the settings that it does not use: one that is ignored
- * in silence can lose data. An unknown variable is no error, because it may be meant for another version.
+ * Each way of starting has its own defaults. `VariableChecks.ts` judges the variables that it does not use.
  */
 import {
   backupSettings,
   clockSettings,
   defaultDataDir,
+  environmentName,
   limitSettings,
   nodeSettings,
   platformSettings,
@@ -210,6 +210,11 @@ export const settingTable: ReadonlyArray<SettingRow> = [
 ]
 
 export const rowsByVariable: ReadonlyMap<string, SettingRow> = new Map(settingTable.map((row) => [row.variable, row]))
+
+/** The variables of the commands that call a node. */
+export const connectionVariables: ReadonlyArray<string> =
+  "endpoint token tokenFile caFile certFile keyFile sshKey sshKnownHosts sshHostKey timeout json"
+    .split(" ").map((name) => environmentName(name))
 
 /** The settings that one way of starting honours. */
 export const listRows = (way: Way): ReadonlyArray<SettingRow> => settingTable.filter((row) => row.ways.includes(way))

@@ -8,6 +8,7 @@ import { readRawVariables } from "./DotEnv.ts"
 import type { ServerOptions } from "./ServerConfig.ts"
 import type { Way } from "./SettingRow.ts"
 import { rowsByVariable } from "./SettingTable.ts"
+import { type Finding, isVital } from "./VariableChecks.ts"
 import type { Variables } from "./Variables.ts"
 
 const isEnvFile = (path: string): boolean => /^\.env([._-]|$)|\.(flask)?env$/.test(basename(path))
@@ -15,9 +16,12 @@ const isEnvFile = (path: string): boolean => /^\.env([._-]|$)|\.(flask)?env$/.te
 const neverLoaded = /\b(example|sample|template|tpl|dist|schema|bak|old|orig|swp)\b|~$/
 const stageVariables = ["NODE_ENV", "RAILS_ENV", "RACK_ENV", "APP_ENV"]
 
+const listStages = (environment: Variables): ReadonlyArray<string> =>
+  stageVariables.flatMap((variable) => environment[variable] || [])
+
 /** False for a sample, and for a file of development or tests in another stage. Staging often runs as "production". */
 const mayBeLoaded = (name: string, environment: Variables): boolean => {
-  const stages = stageVariables.flatMap((variable) => environment[variable] || [])
+  const stages = listStages(environment)
   const stage = /\b(dev(?=elopment|\b)|test|prod)/.exec(name)?.[1]
   if (neverLoaded.test(name)) return false
   if (stage === undefined || stages.some((one) => one.startsWith(stage))) return true
@@ -37,29 +41,37 @@ const attempt = <A>(read: () => Promise<A>, otherwise: A): Effect.Effect<A> =>
     (reason) => Effect.as(Effect.logDebug(`cannot look for unused settings: ${reason}`), otherwise)
   )
 
-/** A warning for each such file whose settings differ from those in effect. `used` are those of `.env`. */
+/**
+ * A finding for each such file whose settings differ from those in effect. `used` are those of `.env`. Only a file that
+ * the command or the stage names is surely meant, so only that is refused.
+ */
 export const listUnreadFiles = Effect.fnUntraced(function*(
   folder: string,
   environment: Variables,
   used: Variables,
   command: ReadonlyArray<string> = []
-): Effect.fn.Return<ReadonlyArray<string>> {
+): Effect.fn.Return<ReadonlyArray<Finding>> {
   const beside = (yield* attempt(() => readdir(folder), []))
     .filter((name) => isEnvFile(name) && mayBeLoaded(name, environment))
   const paths = new Set([...beside.toSorted(), ...listNamedFiles(command)].map((name) => resolve(folder, name)))
   paths.delete(resolve(folder, ".env"))
-  const warnings: Array<string> = []
+  const meant = [...listNamedFiles(command), ...listStages(environment).map((stage) => `.env.${stage}`)]
+    .map((name) => resolve(folder, name))
+  const findings: Array<Finding> = []
   for (const path of paths) {
     const names = Object.entries(yield* attempt(() => readRawVariables(path), {})).flatMap(([name, value]) =>
       rowsByVariable.has(name) && environment[name] === undefined && value !== (used[name] ?? "") ? name : []
     )
     if (names.length === 0) continue
-    warnings.push(
-      `the node ignores ${names.join(", ")} in ${path}, because distkv reads no other file than ./.env. Several ` +
+    const isRefused = meant.includes(path) && names.some((name) => isVital(rowsByVariable.get(name)!))
+    findings.push({
+      isRefused,
+      message:
+        `the node ignores ${names.join(", ")} in ${path}, because distkv reads no other file than ./.env. Several ` +
         "replicas may therefore each have a store of their own. Move these settings into the environment or into ./.env"
-    )
+    })
   }
-  return warnings
+  return findings
 })
 
 /** For a way of starting that does not read `./.env`: a warning if that file has settings which the options lack. */

@@ -1,5 +1,5 @@
 /** The node of `distkv start` inside an Effect program, with the settings of Effect's `Config`. */
-import { DistKv, type StartError } from "@distkv/core"
+import { DistKv, type InvalidRequest, type StartError } from "@distkv/core"
 import { type Config, Context, Effect, Layer, Logger, References } from "effect"
 import { describeReady, publishAddresses } from "../assembly/ReadyAddresses.ts"
 import type { Services } from "../assembly/ServerAssembly.ts"
@@ -13,21 +13,24 @@ import {
   refuseConfig,
   withServerDefaults
 } from "../options/ConfiguredOptions.ts"
+import { judgeVariables, logWarnings, reportFindings, unlessReadBy } from "../options/VariableChecks.ts"
 import { listVariables } from "../options/Variables.ts"
-import { listVariableWarnings, logWarnings, unlessReadBy } from "../options/VariableWarnings.ts"
 import { planServer } from "../plan/ServerPlan.ts"
 import { serverLayer } from "./ServerPlacement.ts"
 
 const way = "ServerLayer.config"
 
-/** Also logs the warnings about variables. */
-export const readServerOptions: Effect.Effect<ConfiguredOptions, Config.ConfigError> = Effect.gen(function*() {
-  const { options, warnings } = dropIdleSettings(withServerDefaults(yield* readOptions(way)))
-  yield* logWarnings([...listVariableWarnings(yield* listVariables, unlessReadBy(way)), ...warnings])
-  return options.redis !== undefined && options.redis.port === undefined
-    ? yield* refuseConfig("the variables that begin with DISTKV_REDIS_ need DISTKV_REDIS, such as 127.0.0.1:6379")
-    : options
-})
+/** Also reports the variables that have no effect. */
+export const readServerOptions: Effect.Effect<ConfiguredOptions, Config.ConfigError | InvalidRequest> = Effect.gen(
+  function*() {
+    const { options, warnings } = dropIdleSettings(withServerDefaults(yield* readOptions(way)))
+    yield* reportFindings(judgeVariables(yield* listVariables, unlessReadBy(way)))
+    yield* logWarnings(warnings)
+    return options.redis !== undefined && options.redis.port === undefined
+      ? yield* refuseConfig("the variables that begin with DISTKV_REDIS_ need DISTKV_REDIS, such as 127.0.0.1:6379")
+      : options
+  }
+)
 
 /**
  * Without these variables, the node uses the program's own logger and tracer. They never change those of the program.

@@ -12,7 +12,7 @@ import { readRedisUrl } from "../redis/RedisPlan.ts"
 import { findThreadRefusal } from "../thread/Refusals.ts"
 import { nodeLayer, serverLayer } from "./ServerPlacement.ts"
 
-export { describeUnaskedFounding, foundsUnasked, toServerOptions } from "./SingleNode.ts"
+export { refuseUnaskedFounding, toServerOptions } from "./SingleNode.ts"
 
 export interface OpenedNode {
   readonly context: Context.Context<DistKv>

@@ -9,8 +9,8 @@ import { addLine, type DotEnv, readDotEnv } from "../options/DotEnv.ts"
 import { describeIgnored, isMarked, isUnmarkedStore } from "../options/DotEnvMark.ts"
 import { listRows } from "../options/SettingTable.ts"
 import { listUnreadFiles } from "../options/UnreadFiles.ts"
+import { childMarkers, judgeVariables, refuseFindings, unlessReadBy } from "../options/VariableChecks.ts"
 import type { Variables } from "../options/Variables.ts"
-import { listVariableWarnings, unlessReadBy } from "../options/VariableWarnings.ts"
 
 export { markDirectory } from "../options/DotEnvMark.ts"
 export { addPasswords } from "../redis/RedisUrls.ts"
@@ -39,9 +39,11 @@ const readVariables = Effect.fnUntraced(function*(
     Effect.mapError(({ cause: { message } }) => new InvalidRequest({ message }))
   )
   const { options: { process: { bootstrapIfNew: _, ...ofOpen }, ...node }, warnings } = dropIdleSettings(configured)
+  // This process has set the marker itself.
+  const findings = judgeVariables({ ...variables, [childMarkers.register]: undefined }, unlessReadBy(way))
   return {
     options: liftNestedOptions({ redis: {}, ...node, ...ofOpen }),
-    warnings: [...listVariableWarnings(variables, unlessReadBy(way)), ...warnings]
+    warnings: [...yield* refuseFindings(findings), ...warnings]
   }
 })
 
@@ -63,7 +65,7 @@ const obeyFile = Effect.fnUntraced(function*(file: DotEnv, environment: Variable
     warnings: [
       ...file.warning === undefined ? [] : [file.warning],
       ...warnings,
-      ...yield* listUnreadFiles(dirname(file.path), environment, file.variables)
+      ...yield* refuseFindings(yield* listUnreadFiles(dirname(file.path), environment, file.variables))
     ]
   }
 })

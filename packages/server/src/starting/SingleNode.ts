@@ -1,4 +1,8 @@
 /** The defaults of `open`, `run` and `register`: without peers, a node founds its own store and needs no fixed port. */
+import { InvalidRequest } from "@distkv/core"
+import { Effect } from "effect"
+import { existsSync } from "node:fs"
+import * as path from "node:path"
 import type { NodeTerms } from "../local/Terms.ts"
 import type { ServerOptions } from "../options/ServerConfig.ts"
 
@@ -8,17 +12,23 @@ export const listPeers = ({ join, peers, settings }: NodeTerms): ReadonlyArray<s
   return typeof start !== "object" ? peers ?? join ?? [] : "peers" in start ? start.peers : start.join
 }
 
-/** True if a new directory becomes a cluster of one, although a secret suggests that peers were forgotten. */
-export const foundsUnasked = (
-  { bootstrap, join, peers, secret, secretFile, settings, transport }: NodeTerms
-): boolean =>
-  (secret ?? secretFile ?? transport?.secret ?? transport?.secretFile) !== undefined &&
-  (peers ?? join ?? bootstrap ?? settings?.start) === undefined
+export const isNewDirectory = (dataDir: string): boolean => !existsSync(path.join(dataDir, "identity.json"))
 
-/** The warning for that case. `remedy` names the options as the caller's user writes them. */
-export const describeUnaskedFounding = (remedy: string): string =>
-  "there is a secret but no peers, so a new directory becomes a cluster of one. If several replicas start like this, " +
-  `each has its own data, and all grant the same locks. ${remedy} if this node is meant to start alone`
+const aloneWithSecret =
+  "there is a secret but no peers, so each replica would begin a store of its own, and all would " +
+  "grant the same locks. Set peers (DISTKV_PEERS), or if this node is meant to start alone, bootstrap: true " +
+  "(DISTKV_BOOTSTRAP=true, --bootstrap)"
+
+/** Fails if a new directory would become a cluster of one, although a secret suggests that peers were forgotten. */
+export const refuseUnaskedFounding = (terms: NodeTerms, dataDir: string): Effect.Effect<void, InvalidRequest> =>
+  Effect.suspend(() => {
+    const { bootstrap, peers, secret, secretFile, settings, transport } = terms
+    const hasSecret = (secret ?? secretFile ?? transport?.secret ?? transport?.secretFile) !== undefined
+    const isTold = (peers ?? terms.join ?? bootstrap ?? settings?.start) !== undefined
+    return hasSecret && !isTold && isNewDirectory(dataDir)
+      ? Effect.fail(new InvalidRequest({ message: aloneWithSecret }))
+      : Effect.void
+  })
 
 export const toServerOptions = (
   { http, raft, ...rest }: NodeTerms & Pick<ServerOptions, "dataDir" | "thread">,

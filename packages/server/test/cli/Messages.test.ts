@@ -35,7 +35,7 @@ layer(node, { excludeTestServices: true })("a command", (it) => {
     Effect.gen(function*() {
       const failing = { stdout: "EPIPE", stderr: "EPIPE" }
       assert.strictEqual((yield* call("get absent", { failing })).status, 3)
-      assert.strictEqual((yield* call("set unread 1", { failing, env: { DISTKV_CREATE: "true" } })).status, 0)
+      assert.strictEqual((yield* call("set unread 1", { failing })).status, 0)
       assert.strictEqual((yield* call("get unread")).stdout, "1")
       assert.strictEqual((yield* call("watch --initial", { failing })).status, 0)
     }))
@@ -62,21 +62,19 @@ layer(node, { excludeTestServices: true })("a command", (it) => {
       }
     }))
 
-  // fails-with: hides-variables
-  it.effect("names a variable that changes what it writes or deletes, and still obeys it", () =>
+  // fails-with: ignores-the-variable-of-a-flag
+  it.effect("refuses the variable of one of its flags, unless that flag is given", () =>
     Effect.gen(function*() {
-      const env = { DISTKV_TTL: "1h", DISTKV_PREFIX: "true", DISTKV_CREATE: "false" }
-      assert.strictEqual(
-        (yield* call("set user/1 a", { env })).stderr,
-        "distkv: using --ttl from the variable DISTKV_TTL\n"
-      )
-      assert.strictEqual((yield* (yield* DistKv).get("user/1")).ttl, 3_600_000)
-      assert.strictEqual((yield* call("set user/10 a --ttl 1h", { env })).stderr, "")
-      const deleted = yield* call("delete user/1 --json", { env })
-      assert.strictEqual(JSON.parse(deleted.stdout).deleted, 2)
-      assert.deepInclude(JSON.parse(deleted.stderr), { code: "Notice", variables: ["DISTKV_PREFIX"] })
-      const refused = yield* call("set user/1 a --json", { env: { DISTKV_IF_REVISION: "1" } })
-      assert.deepInclude(JSON.parse(refused.stderr), { code: "CompareFailed", variables: ["DISTKV_IF_REVISION"] })
+      const env = { DISTKV_TTL: "1h", DISTKV_PREFIX: "true", DISTKV_CREATE: "false", DISTKV_LEASE: "" }
+      const refusals = { "set user/1 a": "ttl", "delete user/1": "prefix", "token create a --role read": "prefix" }
+      for (const [line, flag] of Object.entries(refusals)) {
+        const { status, stderr } = yield* call(line, { env })
+        assert.strictEqual(status, 2, line)
+        assert.include(stderr, `DISTKV_${flag.toUpperCase()} is set, but --${flag} has no variable`)
+      }
+      assert.strictEqual((yield* call("get user/1", { env })).status, 3)
+      assert.strictEqual((yield* call("set user/1 a --ttl 2h", { env })).stderr, "")
+      assert.strictEqual((yield* (yield* DistKv).get("user/1")).ttl, 7_200_000)
     }))
 })
 
@@ -122,7 +120,7 @@ describe("a message", () => {
     }))
 })
 
-it("only the flags of nodes and connections, and the released ones, have variables", () => {
+it("only the flags of nodes and connections have variables", () => {
   const shared = /^(endpoint|token-file|data-dir|ssh-.*|(ca|cert|key)-file|timeout|json)$/
   const found = commands.flatMap(({ descriptor, path }) => {
     const names = descriptor.flags.filter((flag) => hasVariable(flag) && !shared.test(flag.name)).map(({ name }) =>
@@ -133,28 +131,13 @@ it("only the flags of nodes and connections, and the released ones, have variabl
       : [`${path.join(" ")}: ${names.toSorted().join(" ")}`]
   })
   assert.sameMembers(found, [
-    "demo: dir http nodes raft",
-    "init: key-type",
-    "get: at-revision consistency",
-    "set: create if-revision lease ttl",
-    "delete: all if-revision prefix",
-    "list: at-revision consistency count keys-only limit reverse",
-    "watch: initial since-revision",
-    "lease grant: id",
-    "lock: permits ttl wait",
-    "elect: ttl wait",
-    "token create: expires prefix role",
-    "member add: address learner public-key",
-    "member remove: force",
-    "member promote: force",
-    "member demote: force",
-    "restore: container-memory no-tokens node-id raft",
+    "demo: http raft",
+    "restore: container-memory node-id raft",
     "verify: mark-file",
     // It lowers the mark, so it must find the one that the node uses.
     "defrag: mark-file",
-    "recover: container-memory force-new-cluster mark-file",
-    "bench: clients consistency duration keys read-ratio value-size warm-up"
-  ], "a new flag of a single command needs the VariableUse none")
+    "recover: container-memory mark-file"
+  ], "a flag with the name of a node's setting shares its variable")
 })
 
 it("run has the variables of start, and the one for stopping that register has too", () => {

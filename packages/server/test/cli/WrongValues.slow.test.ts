@@ -32,16 +32,17 @@ const free = new Set([
 ])
 
 /**
- * What flags must have that cannot be left out. A call that gets through with its wrong value ends at once: there is no
- * such directory, and `fetch` never connects to this port.
+ * A call that gets through with its wrong value ends at once: there is no such directory, and `fetch` never connects to
+ * this port.
  */
-const needed = {
-  DISTKV_ADDRESS: "10.0.0.1:12000",
-  DISTKV_PUBLIC_KEY: "key.pub",
-  DISTKV_DATA_DIR: "/dev/null/none",
-  DISTKV_ROLE: "read",
-  DISTKV_DIR: "/dev/null/none",
-  DISTKV_ENDPOINT: "http://127.0.0.1:1"
+const needed = { DISTKV_DATA_DIR: "/dev/null/none", DISTKV_ENDPOINT: "http://127.0.0.1:1" }
+
+/** The flags that cannot be left out, or whose default is a real directory. */
+const neededFlags: Readonly<Record<string, string>> = {
+  "address": "10.0.0.1:12000",
+  "public-key": "key.pub",
+  "role": "read",
+  "dir": "/dev/null/none"
 }
 
 /** Only for calls that end before their command begins. */
@@ -64,10 +65,12 @@ describe("a wrong value", () => {
     Effect.gen(function*() {
       let tried = 0
       for (const { descriptor, path } of commands) {
-        const operands = descriptor.arguments.filter((argument) => argument.required)
+        const required = descriptor.arguments.filter((argument) => argument.required)
           .map((argument) => argument.name === "ttl" ? "7s" : "7")
         for (const flag of descriptor.flags) {
           const { name } = flag
+          const others = descriptor.flags.filter((other) => other !== flag && other.name in neededFlags)
+          const operands = [...others.map((other) => `--${other.name}=${neededFlags[other.name]}`), ...required]
           for (const value of free.has(name) || (name === "prefix" && path[0] !== "delete") ? [""] : ["", "?!"]) {
             const what = `${path.join(" ")} --${name}=${value}`
             const byFlag = yield* call([...path, `--${name}=${value}`, ...operands], {})

@@ -1,4 +1,5 @@
 /** The backup and the variables of nodes that an Effect program builds, on SSH and LMDB. */
+import { RemoteDistKv } from "@distkv/client"
 import { awaitReady, DistKv, DistKvLayer as CoreLayer } from "@distkv/core"
 import { LmdbStorage } from "@distkv/storage-lmdb"
 import { SshTransport } from "@distkv/transport-ssh"
@@ -9,6 +10,7 @@ import { join } from "node:path"
 import { pathToFileURL } from "node:url"
 import { BucketBackup } from "../../src/composed/backup.ts"
 import { DistKvLayer } from "../../src/composed/NodeLayer.ts"
+import { HttpServer } from "../../src/HttpServer.ts"
 import { ServerLayer } from "../../src/index.ts"
 import { temporaryDirectory } from "../process/TestNode.ts"
 import { withVariables } from "./withVariables.ts"
@@ -85,40 +87,43 @@ it.live("core's own Layer refuses DISTKV_BACKUP, and its remedy works", () =>
   }), 120_000)
 
 const listIgnored = (warnings: ReadonlyArray<string>) =>
-  warnings.flatMap((line) => /^\w+(?= is ignored)/.exec(line) ?? [])
+  warnings.flatMap((line) => /^\w+(?= has no effect)/.exec(line) ?? [])
 
 it.live(
-  "DistKvLayer.config starts beside variables that it cannot honour, and names each",
+  "DistKvLayer.config names the variables that it cannot honour, and refuses those of backups",
   () =>
     Effect.gen(function*() {
       const directory = yield* temporaryDirectory
-      const idle = {
-        DISTKV_BACKUP_URL: "s3://a",
-        DISTKV_DISK_QUOTA: "1GiB",
-        DISTKV_REDIS: "?",
-        DISTKV_TAKEOVER_AFTER: "?"
-      }
+      const idle = { DISTKV_DISK_QUOTA: "1GiB", DISTKV_REDIS: "?" }
       const store = Layer.provide(DistKvLayer.config, [SshTransport.config, LmdbStorage.layer({ directory })])
       const env = { ...idle, DISTKV_DATA_DIR: directory, DISTKV_BOOTSTRAP: "true" }
+      for (const name of ["DISTKV_BACKUP_URL", "DISTKV_TAKEOVER_AFTER"]) {
+        const { message } = yield* Effect.flip(withVariables({ ...env, [name]: "?" }, Effect.provide(count, store)))
+        expect(message).toContain(`${name} has no effect`)
+      }
       const { value, warnings } = yield* withVariables(env, Effect.provide(count, store))
       expect([value, listIgnored(warnings)]).toEqual([1, Object.keys(idle)])
     }),
   120_000
 )
 
-it.live("Layers with options in code name the variables that those options lack", () =>
-  Effect.gen(function*() {
-    const dataDir = yield* temporaryDirectory
-    yield* Effect.addFinalizer(() => Effect.sync(() => vi.unstubAllEnvs()))
-    vi.stubEnv("DISTKV_BACKUP", "s3://a").stubEnv("DISTKV_NODE_ID", "n1")
-    const composed = Layer.provide(DistKvLayer({ nodeId: "n1", start: "bootstrap" }), ports)
-    const server = ServerLayer.layerWithoutHttp({ dataDir, nodeId: "n1", raft: { host: "127.0.0.1", port: 0 } })
-    for (const start of [Effect.provide(count, composed), Effect.provide(count, server)]) {
-      expect(listIgnored((yield* withVariables({ DISTKV_DATA_DIR: dataDir }, start)).warnings)).toEqual([
-        "DISTKV_BACKUP"
-      ])
-    }
-  }), 120_000)
+it.live(
+  "Layers with options in code refuse a backup among the variables, before they make a store",
+  () =>
+    Effect.gen(function*() {
+      const dataDir = yield* temporaryDirectory
+      yield* Effect.addFinalizer(() => Effect.sync(() => vi.unstubAllEnvs()))
+      vi.stubEnv("DISTKV_BACKUP", "s3://a").stubEnv("DISTKV_NODE_ID", "n1")
+      const composed = Layer.provide(DistKvLayer({ nodeId: "n1", start: "bootstrap" }), ports)
+      const server = ServerLayer.layerWithoutHttp({ dataDir, nodeId: "n1", raft: { host: "127.0.0.1", port: 0 } })
+      for (const start of [Effect.provide(count, composed), Effect.provide(count, server)]) {
+        const { message } = yield* Effect.flip(withVariables({ DISTKV_DATA_DIR: dataDir }, start))
+        expect(message.match(/DISTKV_\w+/g)).toEqual(["DISTKV_BACKUP"])
+        expect(readdirSync(dataDir)).not.toContain("identity.json")
+      }
+    }),
+  120_000
+)
 
 it.live("ServerLayer.config has a ready file with its addresses while it runs", () =>
   Effect.gen(function*() {
@@ -141,4 +146,22 @@ it.live("ServerLayer.config has a ready file with its addresses while it runs", 
       Effect.provide(Effect.andThen(count, check), ServerLayer.config)
     )
     expect(existsSync(file)).toBe(false)
+  }), 120_000)
+
+it.live("each Layer refuses an unknown option", () =>
+  Effect.gen(function*() {
+    const [dataDir, unknown] = [yield* temporaryDirectory, { tokn: "x" }]
+    const layers: ReadonlyArray<Layer.Layer<never, { readonly message: string }>> = [
+      ServerLayer.layer({ dataDir, ...unknown }),
+      SshTransport.layer({ dataDir, ...unknown }),
+      LmdbStorage.layer({ directory: dataDir, ...unknown }),
+      BucketBackup.layer({ url: pathToFileURL(dataDir).href, ...unknown }),
+      RemoteDistKv.layer({ endpoints: ["http://127.0.0.1:1"], ...unknown }),
+      Layer.provide(HttpServer.layerBound({ port: 0, ...unknown }), DistKvLayer.memory),
+      Layer.provide(DistKvLayer({ start: "bootstrap", ...unknown }), ports)
+    ]
+    for (const layer of layers) {
+      const built = withVariables({ DISTKV_DATA_DIR: dataDir }, Effect.scoped(Layer.build(layer)))
+      expect((yield* Effect.flip(built)).message).toContain('has no option "tokn"')
+    }
   }), 120_000)

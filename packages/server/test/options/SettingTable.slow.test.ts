@@ -18,8 +18,8 @@ import { describeNestedOption } from "../../src/options/CodeOptions.ts"
 import { dropIdleSettings, withServerDefaults } from "../../src/options/ConfiguredOptions.ts"
 import { findValue, getPath, type SettingRow, type Way, ways } from "../../src/options/SettingRow.ts"
 import { settingTable } from "../../src/options/SettingTable.ts"
+import { isVital, judgeVariables, logWarnings, reportFindings, unlessReadBy } from "../../src/options/VariableChecks.ts"
 import { listVariables } from "../../src/options/Variables.ts"
-import { listVariableWarnings, logWarnings, unlessReadBy } from "../../src/options/VariableWarnings.ts"
 import { readServerOptions } from "../../src/starting/ConfiguredServer.ts"
 import { chooseOptions } from "../../src/starting/RegisteredOptions.ts"
 import { temporaryDirectory } from "../process/TestNode.ts"
@@ -76,7 +76,7 @@ const parseCommand = Effect.fnUntraced(function*(way: "distkv start" | "distkv r
     (flags) => Effect.map(readCommandOptions(way, flags), (options) => void found.push(options))
   )
   yield* Effect.provide(Command.runWith(command, { version: "" })(args), NodeServices.layer)
-  yield* logWarnings(listVariableWarnings(yield* listVariables, unlessReadBy(way)))
+  yield* reportFindings(judgeVariables(yield* listVariables, unlessReadBy(way)))
   return found[0]!
 })
 
@@ -154,8 +154,13 @@ for (const row of settingTable) {
       const others = Record.remove(listCompanions(row, folder), row.variable)
       const env = { ...others, [row.variable]: text }
       for (const way of ways) {
-        const { value, warnings } = yield* withVariables(env, read(way, folder, env))
         const isHonoured = row.ways.includes(way)
+        if (!isHonoured && isVital(row)) {
+          const refusal = yield* Effect.flip(withVariables(env, read(way, folder, env)))
+          assert.include(String(refusal), `${row.variable} has no effect`, way)
+          continue
+        }
+        const { value, warnings } = yield* withVariables(env, read(way, folder, env))
         assert.lengthOf(warnings.filter((line) => line.startsWith(`${row.variable} `)), isHonoured ? 0 : 1, way)
         if (!isHonoured) continue
         expectOption(value, row, text, way)

@@ -119,17 +119,16 @@ layer(node, { excludeTestServices: true })("in a shell", (it) => {
     }), testLimitMs)
 
   it.effect.runIf(isLinux)(
-    "the command of lock gets the caller's descriptors and variables, but not lock's own",
+    "the command of lock gets the caller's descriptors and variables",
     () =>
       Effect.gen(function*() {
-        const job = `cat <&3 >&9; cat <&12; cd /proc/$$/fd; echo *; echo "[$DISTKV_TTL$DISTKV_WAIT] $DISTKV_TIMEOUT"`
+        const job = `cat <&3 >&9; cat <&12; cd /proc/$$/fd; echo *; echo "$DISTKV_TIMEOUT"`
         const output = yield* bash(
-          `export DISTKV_TTL=60s DISTKV_WAIT=60s
-         run() { "$@" bash -c "$(cat job)" 3< <(echo three) 9>&1 12<<< twelve; }
-         run env -u DISTKV_TTL -u DISTKV_WAIT > direct; run distkv lock a -- | tee guarded; cmp direct guarded`,
+          `run() { "$@" bash -c "$(cat job)" 3< <(echo three) 9>&1 12<<< twelve; }
+         run > direct; run distkv lock a -- | tee guarded; cmp direct guarded`,
           { job }
         )
-        assert.match(output, /^three\ntwelve\n[\d ]+\n\[\] 60s\n$/)
+        assert.match(output, /^three\ntwelve\n[\d ]+\n60s\n$/)
       }),
     testLimitMs
   )

@@ -5,6 +5,7 @@ import { drawPort } from "@distkv/harness"
 import { LmdbStorage } from "@distkv/storage-lmdb"
 import { ConfigProvider, Effect } from "effect"
 import { once } from "node:events"
+import { existsSync } from "node:fs"
 import { createServer } from "node:net"
 import { join } from "node:path"
 import { describe, expect, it, onTestFinished } from "vitest"
@@ -62,22 +63,36 @@ describe.runIf(process.platform === "linux")("a project with .env", { timeout: 3
     expect(found).toBeUndefined()
   })
 
+  it.each([
+    ["run -- true", { DISTKV_PEER: "127.0.0.1:1" }, "The nearest name is DISTKV_PEERS"],
+    ["start", { DISTKV_PEER: "127.0.0.1:1" }, "The nearest name is DISTKV_PEERS"],
+    ["run -- true", { NODE_ENV: "production" }, "ignores DISTKV_BACKUP"],
+    ["run -- true", { DISTKV_SECRET: "s".repeat(32) }, "a secret but no peers"],
+    ["run -- true", { DISTKV_BOOTSTRAP: "false" }, "is off, but without peers"]
+  ])("gets no store from %s with %o", async (command, env, reason) => {
+    const project = new Project({ ".env.production": "DISTKV_BACKUP=file:///dev/null/none" })
+    const { status, stderr } = await project.run(`distkv ${command}`, env)
+    expect(stderr).toContain(reason)
+    expect(status).not.toBe(0)
+    expect(existsSync(join(project.folder, "raft", "identity.json"))).toBe(false)
+  })
+
   it("is told of each setting that run or start does not use, once and without its value", async () => {
     const project = new Project({
-      ".env": "DISTKV_BACKUP_URL=hunter2\nDISTKV_REDIS_PASSWORD=\nDISTKV_DATA_DIR=data",
+      ".env": "DISTKV_VERSION=hunter2\nDISTKV_REDIS_PASSWORD=\nDISTKV_DATA_DIR=data",
       ".env.production": "DISTKV_SECRET=hunter2"
     })
-    const listWarnings = (log: string) => log.match(/(?<=WARN +)(DISTKV_\w+ is \w+|the node ignores \w+)|hunter2/g)
-    expect(listWarnings((await project.run("distkv run -- true", { DISTKV_PEER: "hunter2" })).stderr)).toEqual([
-      "DISTKV_BACKUP_URL is ignored",
-      "DISTKV_PEER is ignored",
+    const listWarnings = (log: string) =>
+      log.match(/(?<=WARN +)(DISTKV_\w+ (is|has no) \w+|the node ignores \w+)|hunter2/g)
+    expect(listWarnings((await project.run("distkv run -- true")).stderr)).toEqual([
       "DISTKV_REDIS_PASSWORD is empty",
+      "DISTKV_VERSION has no effect",
       "the node ignores DISTKV_SECRET"
     ])
     const node = project.start("exec distkv start --bootstrap --raft 127.0.0.1:0 --http 127.0.0.1:0", {
       DISTKV_SHARED: "true"
     })
     await node.awaitText(/ready: node/)
-    expect(listWarnings(node.stderr)).toEqual(["DISTKV_SHARED is ignored", "the node ignores DISTKV_DATA_DIR"])
+    expect(listWarnings(node.stderr)).toEqual(["DISTKV_SHARED has no effect", "the node ignores DISTKV_DATA_DIR"])
   })
 })

@@ -1,5 +1,4 @@
 /** Gives the command of `lock`, `elect` and `run` what this process inherited, as far as Node allows. */
-import { environmentName } from "@distkv/core/internal"
 import { Result } from "effect"
 import type { StdioOptions } from "node:child_process"
 import { existsSync, readFileSync } from "node:fs"
@@ -9,12 +8,6 @@ import { isatty } from "node:tty"
 /** Standard input, output and error, and the other inherited descriptors, which `bin/descriptors.mjs` has found. */
 export const inheritedStdio = (): StdioOptions =>
   (globalThis as Record<symbol, StdioOptions | undefined>)[Symbol.for("distkv.inheritedStdio")] ?? "inherit"
-
-/** The environment without the variables of `flags`. To a `distkv` in the command, they would mean something else. */
-export const environmentWithout = (flags: ReadonlyArray<string>): NodeJS.ProcessEnv => {
-  const own = new Set(flags.map((flag) => environmentName(flag)))
-  return Object.fromEntries(Object.entries(process.env).filter(([name]) => !own.has(name)))
-}
 
 const parentIgnoresHangup = (): boolean => {
   const status = Result.getOrElse(Result.try(() => readFileSync(`/proc/${process.ppid}/status`, "latin1")), () => "")

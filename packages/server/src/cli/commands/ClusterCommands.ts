@@ -55,16 +55,14 @@ const add = Command.make("add", {
   address: valued(
     "address",
     SettingText.address,
-    "The address at which other nodes reach the new member (required)",
-    "reported"
+    "The address at which other nodes reach the new member (required)"
   ),
   publicKey: valued(
     "public-key",
     SettingText.file,
-    "The new member's public key: its file id_ed25519.pub, or the key itself (required)",
-    "reported"
+    "The new member's public key: its file id_ed25519.pub, or the key itself (required)"
   ),
-  learner: toggle("learner", "Keep the new member as a learner, which does not vote", "reported"),
+  learner: toggle("learner", "Keep the new member as a learner, which does not vote"),
   id: Argument.String("id").pipe(Argument.withDescription("The new member's node id"))
 }, (flags) =>
   Effect.gen(function*() {
@@ -82,7 +80,7 @@ const add = Command.make("add", {
 const memberId = Argument.String("id").pipe(Argument.withDescription("The member's node id"))
 
 const forceText = "Make the change even if it leaves the cluster without a live quorum"
-const force = toggle("force", forceText, "reported")
+const force = toggle("force", forceText)
 
 const remove = Command.make("remove", { endpoints, timeout, force, id: memberId }, (flags) =>
   Effect.gen(function*() {
@@ -100,7 +98,7 @@ const printStanding = (member: MemberChangedJson) =>
 const promote = Command.make("promote", {
   endpoints,
   timeout,
-  force: toggle("force", `${forceText}, or if the learner is not ready`, "reported"),
+  force: toggle("force", `${forceText}, or if the learner is not ready`),
   id: memberId
 }, (flags) =>
   Effect.gen(function*() {
@@ -138,7 +136,7 @@ export const transferCommand = Command.make("transfer", {
 export const upgradeCommand = Command.make("upgrade", {
   endpoints,
   timeout,
-  finish: toggle("finish", "Switch the new features on now; the cluster can then no longer be rolled back", "none")
+  finish: toggle("finish", "Switch the new features on now; the cluster can then no longer be rolled back")
 }, (flags) =>
   Effect.gen(function*() {
     if (!flags.finish) {

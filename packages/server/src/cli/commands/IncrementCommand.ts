@@ -16,9 +16,9 @@ const signed: SettingText.Notation<number> = {
 export const incrementCommand = Command.make("increment", {
   endpoints,
   timeout,
-  by: orUndefined(valued("by", signed, "The amount, which may be negative or 0 (default: 1)", "none")),
+  by: orUndefined(valued("by", signed, "The amount, which may be negative or 0 (default: 1)")),
   window: orUndefined(
-    valued("window", SettingText.duration, "End the counter this long after its first increment", "none")
+    valued("window", SettingText.duration, "End the counter this long after its first increment")
   ),
   key: Argument.String("key").pipe(Argument.withDescription("The key of the counter"))
 }, (flags) =>

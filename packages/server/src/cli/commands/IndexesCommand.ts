@@ -116,12 +116,11 @@ export const indexesCommand = Command.make("indexes", {
     Argument.withDescription("Show only the indexes of collections whose prefix begins with this one"),
     Argument.withDefault("")
   ),
-  count: toggle("count", "Also count the records of each collection, and the entries of each index", "none"),
+  count: toggle("count", "Also count the records of each collection, and the entries of each index"),
   drop: valued(
     "drop",
     { ...SettingText.text, metavar: "ID" },
-    "Drop the index with this id, and wait until its entries are deleted. Its lookups then fail",
-    "none"
+    "Drop the index with this id, and wait until its entries are deleted. Its lookups then fail"
   ).pipe(Flag.optional)
 }, (flags) =>
   Effect.gen(function*() {

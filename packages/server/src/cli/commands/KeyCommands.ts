@@ -43,7 +43,7 @@ export const secretCommand = Command.make("secret", {}, () =>
 
 export const initCommand = Command.make("init", {
   dataDir,
-  keyType: choice("key-type", ["ed25519", "rsa"], "The type of key to create (default: ed25519)", "reported").pipe(
+  keyType: choice("key-type", ["ed25519", "rsa"], "The type of key to create (default: ed25519)").pipe(
     orUndefined
   )
 }, ({ dataDir, keyType }) =>

@@ -28,7 +28,7 @@ const timeText = (ms: number): string => SettingText.durationText(Duration.milli
 
 const grant = Command.make("grant", {
   ...common,
-  id: count("id", 1, "The id of the new lease (default: a random one)", "reported"),
+  id: count("id", 1, "The id of the new lease (default: a random one)"),
   ttl
 }, (flags) =>
   Effect.gen(function*() {
@@ -67,8 +67,8 @@ const show = Command.make("show", { ...common, lease }, (flags) =>
 
 const list = Command.make("list", {
   ...common,
-  limit: count("limit", 1, "List at most this many leases, up to 10,000, in the order of their ids", "none"),
-  after: count("after", 0, "Continue after this id, with 1,000 leases unless --limit is given", "none")
+  limit: count("limit", 1, "List at most this many leases, up to 10,000, in the order of their ids"),
+  after: count("after", 0, "Continue after this id, with 1,000 leases unless --limit is given")
 }, (flags) =>
   Effect.gen(function*() {
     const store = yield* connect(flags.endpoints)

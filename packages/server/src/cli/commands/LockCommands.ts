@@ -27,11 +27,8 @@ const common = {
       "Exit with status 1 after waiting this long; 0s tries once (default: no limit)"
     )
   ),
-  nohup: toggle("nohup", "Ignore SIGHUP instead of passing it on; use it with nohup, which Node can undo", "none")
+  nohup: toggle("nohup", "Ignore SIGHUP instead of passing it on; use it with nohup, which Node can undo")
 }
-
-/** The flags of both commands whose variables mean something else to other commands. */
-const ownFlags = ["ttl", "wait"]
 
 const command = Argument.String("command").pipe(
   Argument.withDescription("The command and its arguments, after --. It gets the fencing token in DISTKV_LOCK_TOKEN"),
@@ -80,7 +77,7 @@ export const lockCommand = Command.make("lock", {
   name: Argument.String("name").pipe(Argument.withDescription("The name of the lock")),
   command
 }, ({ command, endpoints, name, nohup, ...options }) => {
-  const guarded = { words: command, ownFlags: [...ownFlags, "permits"], ignoresHangup: nohup }
+  const guarded = { words: command, ignoresHangup: nohup }
   return command.length > 0 && followsSeparator(command)
     ? hold(endpoints, `lock ${JSON.stringify(name)}`, guarded, (kv) => kv.lock(name, options))
     : Effect.fail(misused("expected a name and a command: distkv lock NAME -- COMMAND"))
@@ -96,6 +93,6 @@ export const electCommand = Command.make("elect", {
 }, ({ command, endpoints, name, nohup, value, wait, ...options }) => {
   const campaign = (kv: DistKv["Service"]) => kv.election(name, options).campaign(value, { wait })
   return followsSeparator(command)
-    ? hold(endpoints, `election ${JSON.stringify(name)}`, { words: command, ownFlags, ignoresHangup: nohup }, campaign)
+    ? hold(endpoints, `election ${JSON.stringify(name)}`, { words: command, ignoresHangup: nohup }, campaign)
     : Effect.fail(misused("expected a name and a value: distkv elect NAME VALUE [-- COMMAND]"))
 }).pipe(Command.withDescription("Become the leader of an election, and lead while a command runs or until stopped"))

@@ -56,8 +56,7 @@ const minRevision = orUndefined(valued(
     `a whole number from 1 to ${maxFirstRevision}`,
     (revision) => revision >= 1 && revision <= maxFirstRevision
   ),
-  "Begin at this revision, or at the clock or the data's revision if one of them is higher",
-  "none"
+  "Begin at this revision, or at the clock or the data's revision if one of them is higher"
 ))
 
 export const backupCommand = Command.make(
@@ -77,26 +76,24 @@ export const backupCommand = Command.make(
 export const restoreCommand = Command.make("restore", {
   dataDir,
   nodeId: orUndefined(
-    valued("node-id", SettingText.nodeId, "The id of the new cluster's first node (default: a random id)", "reported")
+    valued("node-id", SettingText.nodeId, "The id of the new cluster's first node (default: a random id)")
   ),
   raft: valued(
     "raft",
     SettingText.ownAddress,
-    "The address at which other nodes will reach that node (default: 127.0.0.1:12000)",
-    "reported"
+    "The address at which other nodes will reach that node (default: 127.0.0.1:12000)"
   ).pipe(
     Flag.withDefault("127.0.0.1:12000")
   ),
-  noTokens: toggle("no-tokens", "Leave out the access tokens of the backup", "reported"),
-  pauseQueues: toggle("pause-queues", "Pause all schedules and all queues with jobs, as for a drill", "none"),
+  noTokens: toggle("no-tokens", "Leave out the access tokens of the backup"),
+  pauseQueues: toggle("pause-queues", "Pause all schedules and all queues with jobs, as for a drill"),
   minRevision,
-  at: orUndefined(valued("at", time, "With a URL, restore the state at this time (default: the latest)", "none")),
-  atRevision: count("at-revision", 1, "With a URL, restore the state at this revision", "none"),
-  fromEtcd: toggle("from-etcd", "The file is a snapshot of etcd, made by etcdctl snapshot save", "none"),
+  at: orUndefined(valued("at", time, "With a URL, restore the state at this time (default: the latest)")),
+  atRevision: count("at-revision", 1, "With a URL, restore the state at this revision"),
+  fromEtcd: toggle("from-etcd", "The file is a snapshot of etcd, made by etcdctl snapshot save"),
   skipHashCheck: toggle(
     "skip-hash-check",
-    "With --from-etcd, do not check the file's SHA-256; a copy of member/snap/db has none",
-    "none"
+    "With --from-etcd, do not check the file's SHA-256; a copy of member/snap/db has none"
   ),
   containerMemory,
   file
@@ -163,12 +160,11 @@ export const recoverCommand = Command.make("recover", {
   markFile,
   forceNewCluster: toggle(
     "force-new-cluster",
-    "Confirm that the old cluster is abandoned, and create a new one from this node's data",
-    "reported"
+    "Confirm that the old cluster is abandoned, and create a new one from this node's data"
   ),
   minRevision,
-  at: orUndefined(valued("at", time, "With a URL, go back to the state at this time (default: the latest)", "none")),
-  atRevision: count("at-revision", 1, "With a URL, go back to the state at this revision", "none"),
+  at: orUndefined(valued("at", time, "With a URL, go back to the state at this time (default: the latest)")),
+  atRevision: count("at-revision", 1, "With a URL, go back to the state at this revision"),
   containerMemory,
   timeout: timeoutWith("Has no effect; kept for compatibility"),
   url: optional("url", "A continuous backup: declare its cluster dead instead, so that empty replicas start from it")

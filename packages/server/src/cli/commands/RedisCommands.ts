@@ -48,8 +48,7 @@ const copyCommand = Command.make("copy", {
   ),
   skipUnsupported: toggle(
     "skip-unsupported",
-    "Leave out and name what distkv does not support, such as hashes whose fields expire, instead of stopping",
-    "none"
+    "Leave out and name what distkv does not support, such as hashes whose fields expire, instead of stopping"
   ),
   from: Argument.String("from").pipe(Argument.withDescription("The URL of the source, whose writers are stopped")),
   to: Argument.String("to").pipe(Argument.withDescription("The URL of the target, whose databases are empty"))

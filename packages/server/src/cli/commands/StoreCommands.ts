@@ -71,12 +71,11 @@ export const setCommand = Command.make("set", {
   ifRevision: count(
     "if-revision",
     0,
-    "Set the key only if it was last changed at this revision; 0 means that it must not exist",
-    "reported"
+    "Set the key only if it was last changed at this revision; 0 means that it must not exist"
   ),
-  create: toggle("create", "Set the key only if it does not exist", "reported"),
-  ttl: orUndefined(valued("ttl", SettingText.duration, "Delete the key after this time", "reported")),
-  lease: count("lease", 1, "Attach the key to this lease, with which it ends", "reported"),
+  create: toggle("create", "Set the key only if it does not exist"),
+  ttl: orUndefined(valued("ttl", SettingText.duration, "Delete the key after this time")),
+  lease: count("lease", 1, "Attach the key to this lease, with which it ends"),
   key,
   value: Argument.String("value").pipe(Argument.withDescription("The value, or - to read it from standard input"))
 }, (flags) =>
@@ -127,9 +126,9 @@ const chooseRange = (
 
 export const deleteCommand = Command.make("delete", {
   ...common,
-  ifRevision: count("if-revision", 1, "Delete the key only if it was last changed at this revision", "reported"),
-  prefix: toggle("prefix", "Delete every key that begins with KEY, atomically if there are at most 10,000", "reported"),
-  all: toggle("all", "Delete every key", "reported"),
+  ifRevision: count("if-revision", 1, "Delete the key only if it was last changed at this revision"),
+  prefix: toggle("prefix", "Delete every key that begins with KEY, atomically if there are at most 10,000"),
+  all: toggle("all", "Delete every key"),
   key: key.pipe(Argument.optional, Argument.map(Option.getOrUndefined))
 }, (flags) =>
   Effect.gen(function*() {

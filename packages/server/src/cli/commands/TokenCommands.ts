@@ -49,21 +49,20 @@ export const tokenTable = (tokens: ReadonlyArray<TokenJson>): string =>
 const redisNotice =
   "This is the first token. Unless the nodes have redis.password or trustLoopback, Redis' clients that " +
   "send no password are now locked out.\nSet redis.password (DISTKV_REDIS_PASSWORD) on the nodes and give it to those " +
-  "clients, or revoke this token."
+  "clients."
 
 const create = Command.make("create", {
   ...common,
   role: choice(
     "role",
     AccessRole.literals,
-    "What the token may do; admin also manages the cluster and its tokens",
-    "reported"
+    "What the token may do; admin also manages the cluster and its tokens"
   ),
-  prefixes: repeated("prefix", prefix, "Allow only keys that begin with this (default: all keys)", "reported").pipe(
+  prefixes: repeated("prefix", prefix, "Allow only keys that begin with this (default: all keys)").pipe(
     Flag.withDefault([])
   ),
   expiresAt: orUndefined(
-    valued("expires", end, "When the token ends, such as 90d or 2030-01-31 (default: never)", "reported")
+    valued("expires", end, "When the token ends, such as 90d or 2030-01-31 (default: never)")
   ),
   name
 }, ({ endpoints, timeout, ...wanted }) =>
@@ -105,7 +104,7 @@ const revoke = Command.make("revoke", { ...common, name }, ({ endpoints, name, t
         : `revoked ${name}, but not confirmed by ${revoked.unconfirmed.join(", ")}: ` +
           "a member may accept the token until it has caught up"
     )
-    if (revoked.last) yield* noteLine("That was the last token, so nodes on loopback addresses no longer ask for one.")
+    if (revoked.last) yield* noteLine("That was the last token. Callers still need one: create it with --data-dir.")
   })).pipe(Command.withDescription("Revoke a token, and wait until all live members refuse it"))
 
 export const tokenCommand = Command.make("token").pipe(

@@ -4,7 +4,7 @@ import { Deferred, Effect, type Scope } from "effect"
 import { spawn } from "node:child_process"
 import { isatty } from "node:tty"
 import { findMissing, spawnFailure } from "../child/Executable.ts"
-import { environmentWithout, inheritedStdio, withHangupIgnored } from "../child/Inheritance.ts"
+import { inheritedStdio, withHangupIgnored } from "../child/Inheritance.ts"
 import { type Ending, onSignals, signalProcess } from "../child/Relaying.ts"
 import { type CommandFailed, ExitStatus } from "../ExitStatus.ts"
 import { statusAfter, stopSignals } from "../Signals.ts"
@@ -15,8 +15,6 @@ export type Held = Omit<Lock, "release">
 export interface GuardedCommand {
   /** The program and its arguments. */
   readonly words: ReadonlyArray<string>
-  /** The flags whose variables the command does not get. */
-  readonly ownFlags: ReadonlyArray<string>
   readonly ignoresHangup: boolean
 }
 
@@ -33,13 +31,13 @@ export const whenLost = (title: string, { lost }: Held): Effect.Effect<never, Lo
 export const runGuarded = Effect.fnUntraced(function*(
   title: string,
   held: Held,
-  { ignoresHangup, ownFlags, words }: GuardedCommand
+  { ignoresHangup, words }: GuardedCommand
 ): Effect.fn.Return<Ending, LockLost | CommandFailed, Scope.Scope> {
   const [name = ""] = words
   const [file = "", ...args] = ignoresHangup && findMissing(name) === undefined ? withHangupIgnored(words) : words
   const guard = yield* watchdog
   const exited = yield* Deferred.make<Ending, CommandFailed>()
-  const env = { ...environmentWithout(ownFlags), DISTKV_LOCK_TOKEN: String(held.token), DISTKV_LOCK_KEY: held.key }
+  const env = { ...process.env, DISTKV_LOCK_TOKEN: String(held.token), DISTKV_LOCK_KEY: held.key }
   let session: number | undefined
   let wasSignalled = false
   let wasInterrupted = false

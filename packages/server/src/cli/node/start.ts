@@ -14,8 +14,8 @@ import { StartedWith } from "../../http/serving/StartedWith.ts"
 import { HttpServer } from "../../HttpServer.ts"
 import { type ConfiguredOptions, dropIdleSettings, withServerDefaults } from "../../options/ConfiguredOptions.ts"
 import { describeUnreadDotEnv } from "../../options/UnreadFiles.ts"
+import { judgeVariables, logWarnings, reportFindings, unlessReadBy } from "../../options/VariableChecks.ts"
 import { listVariables } from "../../options/Variables.ts"
-import { listVariableWarnings, logWarnings, unlessReadBy } from "../../options/VariableWarnings.ts"
 import { mayBeOutdated, planServer, type ServerPlan, settingsOf } from "../../plan/ServerPlan.ts"
 import { finishSettingAside, setDataAside } from "../../starting/Lives.ts"
 import { keyExchangeSteps } from "../commands/KeyCommands.ts"
@@ -107,11 +107,9 @@ const serve = Effect.fnUntraced(function*(flags: StartFlags, logged: Logging.Log
   const options = join === null ? chosen : { ...chosen, join: [] }
   // A SIGHUP before the keys are loaded needs no action, as they are about to be read.
   yield* ignoreHangup
-  yield* logWarnings([
-    ...listVariableWarnings(yield* listVariables, unlessReadBy("distkv start")),
-    ...warnings,
-    ...yield* describeUnreadDotEnv("distkv start", given)
-  ])
+  const findings = judgeVariables(yield* listVariables, unlessReadBy("distkv start"))
+  yield* Effect.mapError(reportFindings(findings), ({ message }) => misused(message))
+  yield* logWarnings([...warnings, ...yield* describeUnreadDotEnv("distkv start", given)])
   if (readyFile !== undefined) yield* clearReadyFile(readyFile, flags.dataDir)
   yield* check(flags, settingsOf(options))
   const plan = yield* Effect.mapError(planServer(options), (error) => misused(error.message))

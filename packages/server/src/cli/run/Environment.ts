@@ -1,7 +1,7 @@
-/** The variables of the command: those of `run`, with the node's URL. Nothing of `.env` is among them. */
+/** The variables of the command: those of `run`, with the node's URL and a marker. Nothing of `.env` is among them. */
 import { Effect, Record } from "effect"
 import type { DotEnv } from "../../options/DotEnv.ts"
-import { logWarnings } from "../../options/VariableWarnings.ts"
+import { childMarkers, logWarnings } from "../../options/VariableChecks.ts"
 import { addPasswords, describePlace, parseOwn } from "../../redis/RedisUrls.ts"
 
 /** Also matches the schemes of Celery and others, such as `redis+socket://` and `sentinel://`. */
@@ -40,7 +40,7 @@ export const makeEnvironment = Effect.fnUntraced(function*(
     yield* logWarnings(listOtherServers(literal, file.path, own))
   }
   const given = process.env["REDIS_URL"] ?? file?.serviceVariables["REDIS_URL"] ?? ""
-  const env = { ...process.env, ...addPasswords(process.env, own) }
+  const env = { ...process.env, ...addPasswords(process.env, own), [childMarkers.run]: String(process.pid) }
   if (given === "") return { ...env, REDIS_URL: redisUrl }
   return env
 })

@@ -2,9 +2,9 @@
 import { Effect, Record, Redacted } from "effect"
 import { anchorPaths, decodeTerms, encodeTerms, type NodeTerms } from "../../local/Terms.ts"
 import { dropIdleSettings } from "../../options/ConfiguredOptions.ts"
-import { logWarnings } from "../../options/VariableWarnings.ts"
+import { logWarnings } from "../../options/VariableChecks.ts"
 import { readUserPassword } from "../../redis/UserPassword.ts"
-import { listPeers } from "../../starting/SingleNode.ts"
+import { isNewDirectory, listPeers } from "../../starting/SingleNode.ts"
 import { type CommandFailed, misused } from "../ExitStatus.ts"
 import type { CommandOptions } from "../node/NodeFlags.ts"
 
@@ -16,10 +16,11 @@ export const readTerms = Effect.fnUntraced(
     const { options: { dataDir: _, process: { shared }, redis = {}, ...rest }, warnings } = dropIdleSettings(given)
     yield* logWarnings(warnings)
     if (shared === false) yield* Effect.logWarning("DISTKV_SHARED is ignored, because run always shares its directory")
-    if (rest.bootstrap === false && listPeers(rest).length === 0 && rest.settings?.start === undefined) {
-      yield* Effect.logWarning(
-        "DISTKV_BOOTSTRAP (--bootstrap) is off, but without peers, run makes a new directory a cluster of one. To wait " +
-          "for a cluster instead, set DISTKV_START=await"
+    const isAlone = listPeers(rest).length === 0 && rest.settings?.start === undefined
+    if (rest.bootstrap === false && isAlone && isNewDirectory(given.dataDir)) {
+      return yield* misused(
+        "DISTKV_BOOTSTRAP (--bootstrap) is off, but without peers, run would make this new directory a cluster of " +
+          "one. Set DISTKV_PEERS, or to wait for a cluster, DISTKV_START=await"
       )
     }
     const password = yield* Effect.mapError(readUserPassword(redis), ({ message }) => misused(message))

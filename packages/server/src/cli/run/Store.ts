@@ -11,7 +11,7 @@ import { decodeTerms, type NodeTerms } from "../../local/Terms.ts"
 import type { Visit } from "../../local/Visit.ts"
 import type { ConfiguredOptions } from "../../options/ConfiguredOptions.ts"
 import { isUnmarkedStore, markDirectory } from "../../options/DotEnvMark.ts"
-import { describeStore, describeUnaskedFounding, foundsUnasked } from "../../starting/SingleNode.ts"
+import { describeStore, refuseUnaskedFounding } from "../../starting/SingleNode.ts"
 import { type CommandFailed, failed, misused } from "../ExitStatus.ts"
 import type { LoggedNode } from "../node/Logging.ts"
 import { clearReadyFile } from "../node/ReadyFile.ts"
@@ -27,7 +27,6 @@ export interface Store {
 }
 
 const unshared = ". It does not share the directory, so stop it, or give run another --data-dir"
-const aloneWithSecret = describeUnaskedFounding("Set DISTKV_PEERS, or add --bootstrap")
 
 const asFailure = ({ message }: Failure): CommandFailed => failed(message)
 
@@ -62,6 +61,7 @@ export const openStore = Effect.fnUntraced(function*(
       findNode(
         directory,
         Effect.gen(function*() {
+          yield* refuseUnaskedFounding(terms, directory)
           if (flags.readyFile !== undefined) yield* clearReadyFile(flags.readyFile, directory)
           // With the mark, `distkv/register` reads `.env` for this store too.
           if (!isUnmarkedStore(directory)) yield* markDirectory(directory)
@@ -70,7 +70,6 @@ export const openStore = Effect.fnUntraced(function*(
           logged.id = nodeId
           const takeover = earlierUrl === undefined ? "" : "this process has taken over: "
           yield* announce(takeover + describeStore(terms, dataDir, members.length))
-          if (foundsUnasked(terms) && members.length <= 1) yield* Effect.logWarning(aloneWithSecret)
           return own
         }),
         unshared

@@ -12,12 +12,12 @@
  */
 import { Deferred, Effect, Exit, FiberSet, type Scope } from "effect"
 import { listUnreadFiles } from "../../options/UnreadFiles.ts"
+import { judgeVariables, reportFindings, toWarning, unlessReadBy } from "../../options/VariableChecks.ts"
 import { listVariables } from "../../options/Variables.ts"
-import { listVariableWarnings, logWarnings, unlessReadBy } from "../../options/VariableWarnings.ts"
 import { isBelowNohup } from "../child/Inheritance.ts"
 import { type Ending, exitWith, onSignals } from "../child/Relaying.ts"
 import { ServiceDotEnv } from "../DotEnvVariables.ts"
-import { type CommandFailed, failed, statusForExit } from "../ExitStatus.ts"
+import { type CommandFailed, failed, misused, statusForExit } from "../ExitStatus.ts"
 import * as Logging from "../node/Logging.ts"
 import { openLogOutput } from "../node/LogOutput.ts"
 import type { CommandOptions } from "../node/NodeFlags.ts"
@@ -95,13 +95,16 @@ const supervise = Effect.fnUntraced(function*(
   return yield* Effect.raceFirst(command.ended, lost)
 }, Effect.scoped)
 
-const warnOfUnusedSettings = Effect.fnUntraced(function*(command: ReadonlyArray<string>): Effect.fn.Return<void> {
+const checkUnusedSettings = Effect.fnUntraced(function*(
+  command: ReadonlyArray<string>
+): Effect.fn.Return<void, CommandFailed> {
   const { variables = {}, warning } = (yield* ServiceDotEnv) ?? {}
-  yield* logWarnings([
-    ...warning === undefined ? [] : [warning],
-    ...listVariableWarnings({ ...variables, ...yield* listVariables }, unlessReadBy("distkv run")),
+  const findings = [
+    ...warning === undefined ? [] : [toWarning(warning)],
+    ...judgeVariables({ ...variables, ...yield* listVariables }, unlessReadBy("distkv run")),
     ...yield* listUnreadFiles(process.cwd(), process.env, variables, command)
-  ])
+  ]
+  yield* Effect.mapError(reportFindings(findings), ({ message }) => misused(message))
 })
 
 const serve = Effect.fnUntraced(function*(
@@ -116,7 +119,7 @@ const serve = Effect.fnUntraced(function*(
     void (abortingSignals.has(signal) && Deferred.doneUnsafe(stopped, Effect.succeed(signal)))
   const invocation = yield* planInvocation(command, ignoresHangup)
   const terms = yield* readTerms(options)
-  yield* warnOfUnusedSettings(command)
+  yield* checkUnusedSettings(command)
   const closing = whileClosing(Effect.runForkWith(yield* Effect.context()))
   const lifetime = Effect.flatMap(
     Effect.raceFirst(Deferred.await(stopped), openStore(options, terms, logged)),

@@ -131,6 +131,7 @@ export const arrows = {
   "core/Spans": [],
   "core/TimeSkips": vocabulary,
   "core/Setting": vocabulary,
+  "core/UnknownOptions": vocabulary,
   "core/DistKvSettings": [...vocabulary, "core/Setting"],
   "core/NamedSettings": vocabulary,
   "core/DistKvConfig": [...contracts, "core/node", "core/NamedSettings"],

@@ -25,6 +25,7 @@ const contracts = [
   "core/Spans",
   "core/TimeSkips",
   "core/Setting",
+  "core/UnknownOptions",
   "core/DistKvSettings"
 ]
 const replica = [...contracts, "core/store", "core/raft/rules", "core/raft"]
@@ -130,6 +131,7 @@ export const arrows = {
   "core/Spans": [],
   "core/TimeSkips": vocabulary,
   "core/Setting": vocabulary,
+  "core/UnknownOptions": vocabulary,
   "core/DistKvSettings": [...vocabulary, "core/Setting"],
   "core/NamedSettings": vocabulary,
   "core/DistKvConfig": [...contracts, "core/node", "core/NamedSettings"],

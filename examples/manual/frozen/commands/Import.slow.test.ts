@@ -31,7 +31,7 @@ it("import stores each format, and verify checks a backup file", { timeout }, as
   assert.include(await runImport("own.json"), "0 new, 0 equal, 0 different, 1 skipped")
   assert.include(await runImport("own.json", { "with-ttl": true }), "1 new")
   assert.include(await shell.run("import", { args: ["consul.json"], variables: node }), "1 new")
-  assert.include(await runImport("etcd.json"), "1 different")
+  assert.include(await runImport("etcd.json", { "allow-empty": true }), "1 different")
   const replacing = { overwrite: true, "allow-empty": true }
   assert.include(await runImport("etcd.json", { ...replacing, "dry-run": true }), "would replace 1 key")
   assert.deepStrictEqual([await get("code"), await get("name")], ["1", "ann"])

@@ -21,7 +21,7 @@ import {
   findSingleUses,
   invalid,
   rejectPayload,
-  runCodec,
+  runDecoder,
   takeSingleUses,
   withoutSingleUses,
   writeJson
@@ -165,7 +165,7 @@ export class Attempt<A, R> implements Stopping {
         : engine.fork(Effect.map(Effect.sleep(timeout), () => this.stop("timeout")))
       const decoded = element === undefined && source.decodeAbsent
         ? source.decodeAbsent()
-        : runCodec(source.decode, encoder.encode(JSON.stringify(element ?? null)))
+        : runDecoder(source.decode, encoder.encode(JSON.stringify(element ?? null)))
       this.cleanUp = () => {
         stopListening()
         timer?.interruptUnsafe()

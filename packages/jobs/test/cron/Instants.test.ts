@@ -74,7 +74,7 @@ describe("the instants of a cron pattern", () => {
     for (
       const pattern of ["0 12 * * ? *", "0 18 ? * MON-FRI *", "? 12 * * *", "0 0 * * 0-SUN", "0 0 * * MON,sun-sun"]
     ) {
-      assert.match(String(checkSchedule("a", pattern)), /as patterns of AWS|from Sunday to Sunday/, pattern)
+      assert.match((checkSchedule("a", pattern) as Error).message, /as patterns of AWS|from Sunday to Sunday/, pattern)
     }
     for (const pattern of ["0 12 * * ?", "0 0 12 ? * MON", "0 0 * * FRI-SUN", "0 0 * * 0-7"]) {
       assert.nestedPropertyVal(checkSchedule("a", pattern), "declaration.pattern", pattern)

@@ -58,8 +58,8 @@ forEachKind((store) => {
       [/changes a schedule/, () => schedule.runNow()]
     ]
     for (const [pattern, slip] of slips) {
-      const awaiting = run(async (tx) => void tx.set("w/own", String(await slip())))
-      const catching = run(async (tx) => void tx.set("w/own", String(await Promise.resolve().then(slip).catch(String))))
+      const awaiting = run(async (tx) => tx.set("w/own", String(await slip())))
+      const catching = run(async (tx) => tx.set("w/own", String(await Promise.resolve().then(slip).catch(String))))
       for (
         const { applied, message } of await Promise.all(
           [awaiting, catching].map((one) => rejection("InvalidRequest", one))

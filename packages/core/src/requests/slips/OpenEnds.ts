@@ -24,7 +24,7 @@ export const findOpenEnd = (range: TxnRange | undefined): InvalidRequest | undef
 
 const findOpenDelete = (ops: Ops | undefined): InvalidRequest | undefined => {
   for (const op of Array.isArray(ops) ? ops as ReadonlyArray<Op> : []) {
-    const refusal = Predicate.hasProperty(op, "deleteRange") ? findOpenEnd(op.deleteRange as TxnRange) : undefined
+    const refusal = Predicate.hasProperty(op, "deleteRange") ? findOpenEnd(op.deleteRange) : undefined
     if (refusal !== undefined) return refusal
   }
   return undefined

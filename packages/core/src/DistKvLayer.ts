@@ -45,7 +45,7 @@ export const resolveNodeSettings = Effect.fnUntraced(function*(
 ): Effect.fn.Return<RaftNode.NodeSettings, InvalidRequest> {
   const skipsBeats = (input.heartbeat ?? null) === null
   const checked = yield* checkSettings({ ...input, commitTimeout: input.commitTimeout ?? longestStall })
-  return { ...checked, countDowntime: input.countDowntime === true, skipsBeats }
+  return { ...checked, countDowntime: input.countDowntime !== false, skipsBeats }
 })
 
 const make = Effect.fnUntraced(function*(

@@ -197,12 +197,13 @@ export const platformSettings = {
 
 /** The settings of the store's clock, by which keys live. */
 export const clockSettings = {
-  /** Times to live also pass while the cluster is down, by the wall clocks of a quorum. Set it on all members. */
+  /** Times to live also pass while the cluster is down, by the wall clocks of a quorum. Default: true. */
   countDowntime: Setting.define({
     value: Schema.Boolean,
-    default: false,
+    default: true,
     text: SettingText.toggle,
-    flag: "Let times to live also pass while the cluster is down, by the wall clocks of a quorum; set it on all members"
+    flag: "With --count-downtime=false on all members, times to live stand still while the cluster is down " +
+      "(default: true)"
   })
 }
 

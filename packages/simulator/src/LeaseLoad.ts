@@ -4,6 +4,7 @@ import { maxCallMs } from "@distkv/core/internal/simulator"
 import { Context } from "effect"
 import { longestTtls, runLeaseClient } from "./clients/LeaseClient.ts"
 import { StoreMoments } from "./clients/StoreMoments.ts"
+import { runTimedReader } from "./clients/TimedReader.ts"
 import { RecipeLoad } from "./RecipeLoad.ts"
 import { clockRates, type SimPlan } from "./SimPlan.ts"
 import type { Prng } from "./world/Prng.ts"
@@ -25,6 +26,7 @@ export class LeaseLoad {
     this.nextSerial = nextSerial
     this.recipes = new RecipeLoad(cluster, plan, isLoaded)
     cluster.view.leases.begin(plan.settings.clockDrift ?? undefined, plan.electionTimeoutMs)
+    cluster.view.leases.countsDowntime = plan.settings.countDowntime !== false
   }
 
   /** Starts a client on a node that has just started, if the run has any. */
@@ -32,12 +34,15 @@ export class LeaseLoad {
     const { host, services } = node
     if (host === null || services === null) return
     const { coverage, leases: ledger } = this.cluster.view
-    ledger.note(host)
+    ledger.note(node.id, host)
     this.recipes.start(node, random.fork("recipes"))
     if (this.plan.workload.leases !== true) return
     const { isLoaded, nextSerial, plan: { electionTimeoutMs } } = this
     const kv = Context.get(services, DistKv)
-    node.fork(runLeaseClient({ host, kv, ledger, coverage, random, electionTimeoutMs, isLoaded, nextSerial }))
+    const parts = { host, kv, ledger, coverage, random, electionTimeoutMs, isLoaded, nextSerial }
+    node.fork(runLeaseClient(parts))
+    // Below level 6, a follower knows the time only from heartbeats, which may be late by any time.
+    if (!this.plan.classes.has("upgrade")) node.fork(runTimedReader({ ...parts, random: random.fork("timed") }))
   }
 
   /** Nobody keeps the leases alive any more, so all of them must end (I40), and take their keys with them. */

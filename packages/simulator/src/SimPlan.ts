@@ -128,6 +128,8 @@ export interface SimPlan {
   readonly electionTimeoutMs: number
   readonly heartbeatMs: number
   readonly settings: SettingsInput
+  /** The most by which a wall clock is wrong at the start, in milliseconds. */
+  readonly wallErrorMs: number
   readonly clientsPerNode: number
   /** True if each node has an additional client that only reads, and so continues while writing clients wait. */
   readonly hasReaders: boolean
@@ -219,8 +221,10 @@ const drawGeneralPlan = (seed: number, overrides: PlanOverrides): SimPlan => {
       heartbeat: electionTimeoutMs === 1000 ? undefined : heartbeatMs,
       // A correct bound: it covers the fastest and the slowest possible clock of the run.
       clockDrift: random.fork("lease").chance(0.5) ? rateRatio(classes) - 1 : undefined,
+      countDowntime: random.fork("downtime").chance(0.75),
       ...drawSettings(random.fork("settings"), classes.has("tight"))
     },
+    wallErrorMs: random.fork("wall").pick([0, 20, 2 * 86_400_000]),
     clientsPerNode: size.int(1, nodes > 3 ? 2 : 3),
     hasReaders: random.fork("readers").chance(0.6),
     workload: drawWorkload(random.fork("workload")),

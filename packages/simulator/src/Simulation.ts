@@ -111,7 +111,7 @@ class Simulation {
         const random = makePrng(plan.seed).fork(`clock ${node}`)
         return {
           rate: random.between(...rates),
-          wallOffsetMs: random.between(-2 * 86_400_000, 2 * 86_400_000),
+          wallOffsetMs: random.between(-plan.wallErrorMs, plan.wallErrorMs),
           monotonicOffsetMs: random.between(0, 1e9)
         }
       }

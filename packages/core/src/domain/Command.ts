@@ -22,6 +22,9 @@ export const maxTxnOperations = 128
 /** The most guards of a txn, operations in one of its branches, and keys of `setMany` or `getMany`. */
 export const maxWideTxnOperations = 1000
 
+/** The most keys that an `AdvanceClock` names. */
+export const maxNamedKeys = 1000
+
 /** One key of a multi-key command. */
 const TxnPut = Schema.Struct({ key: Key, value: Schema.Uint8Array })
 
@@ -68,7 +71,7 @@ const IndexStep = Schema.Int.check(Schema.isBetween({ minimum: 1, maximum: maxIn
  * - `EndLease`: ends a lease and deletes its keys. A leader proposes it with `expired` if the lease has run out.
  * - `CreateToken`, `RevokeToken`: change the access tokens. `OpenOwnedSession`: a client's session for one credential.
  * - `AdvanceClock`: the store's clock shows `ms` milliseconds, by the clock of the leader of `term`. Deletes the first
- *   `most` keys whose time is over.
+ *   `most` keys whose time is over: of the whole store, or of `keys`.
  * - `MarkLeases`: leaders have served for `servedMs` in all. No keep-alive has reached the leases `marked` in this
  *   term, and one has reached those `cleared`.
  * - `DeclareIndex`, `DropIndex`: begin to fill or to drop an index. A leader continues with `AdvanceIndex`. Each step
@@ -125,7 +128,8 @@ export const Command = Schema.TaggedUnion({
   AdvanceClock: {
     term: Term,
     ms: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })),
-    most: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxDeleteRange }))
+    most: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: maxDeleteRange })),
+    keys: Schema.optionalKey(Schema.Array(Key).check(Schema.isMinLength(1), Schema.isMaxLength(maxNamedKeys)))
   },
   MarkLeases: {
     servedMs: Schema.Int.check(Schema.isBetween({ minimum: 0, maximum: Number.MAX_SAFE_INTEGER })),

@@ -41,3 +41,6 @@ export const closesIndexKeys = (membership: Membership): boolean => levelOf(memb
  * that is too deep for it. Before, such a record was stored, and was in no index.
  */
 export const extendsIndexes = (membership: Membership): boolean => levelOf(membership) >= 6
+
+/** True if the leader can delete ended keys out of their order, by naming them in an `AdvanceClock`. */
+export const endsNamedKeys = (membership: Membership): boolean => levelOf(membership) >= 6

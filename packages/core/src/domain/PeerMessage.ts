@@ -197,8 +197,8 @@ const fields = {
   ForwardInquiry: { run: count, leaderTerm: Term, ids: Schema.Array(count) },
   /** Asks the leader for a read index (thesis §6.4); one request serves all reads that wait at the sender. */
   ReadIndexRequest: { id: count, term: Term, remainingMs: count },
-  /** `index` is null when the node cannot confirm its leadership. */
-  ReadIndexReply: { id: count, index: Schema.NullOr(LogIndex) },
+  /** `index` is null when the node cannot confirm its leadership. `clock` is the store's time, as in an append. */
+  ReadIndexReply: { id: count, index: Schema.NullOr(LogIndex), clock: Schema.optionalKey(count) },
   AdminRequest: { id: count, hops: count, remainingMs: count, command: AdminCommand },
   AdminReply: { id: count, result: AdminResult },
   /**

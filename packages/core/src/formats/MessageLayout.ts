@@ -46,6 +46,7 @@ export const voteGranted = 2
 export const appendMatched = 1
 export const forwardTraced = 1
 export const readConfirmed = 1
+export const readTimed = 2
 export const digestOfMajority = 1
 export const refusedRolledBack = 1
 export const pieceHasTerms = 1

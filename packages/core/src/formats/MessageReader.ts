@@ -23,6 +23,7 @@ import {
   messageVersion,
   pieceHasTerms,
   readConfirmed,
+  readTimed,
   refusedRolledBack,
   snapshotProgress,
   voteGranted,
@@ -188,10 +189,11 @@ const readPlain = (reader: ByteReader, kind: number): PeerMessage => {
       return { _tag: "StateDigest", term, index, digest: reader.u64(), majority: (flags & digestOfMajority) !== 0 }
     }
     case messageKind.ReadIndexReply: {
-      const flags = reader.flags(readConfirmed)
+      const flags = reader.flags(readConfirmed | readTimed)
       reader.flags(0)
       const id = reader.u64()
-      return { _tag: "ReadIndexReply", id, index: (flags & readConfirmed) === 0 ? null : reader.u64() as LogIndex }
+      const index = (flags & readConfirmed) === 0 ? null : reader.u64() as LogIndex
+      return { _tag: "ReadIndexReply", id, index, ...((flags & readTimed) !== 0 && { clock: reader.u64() }) }
     }
     case messageKind.Refused: {
       const flags = reader.flags(refusedRolledBack)

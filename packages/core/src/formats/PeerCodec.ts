@@ -16,7 +16,7 @@
  * | ForwardReply | result u8, flags u8, id u64, then as `ResultCodec.ts` says |
  * | ForwardInquiry | u16 0, run u64, leader term u64, ids u64 each |
  * | ReadIndexRequest | u16 0, id u64, term u64, remaining u64 |
- * | ReadIndexReply | flags u8 (1 confirmed), u8 0, id u64, [index u64] |
+ * | ReadIndexReply | flags u8 (1 confirmed, 2 clock), u8 0, id u64, [index u64], [clock u64] |
  * | AdminRequest | u16 0, id u64, hops u64, remaining u64, JSON of the command |
  * | AdminReply | u16 0, id u64, JSON of the result |
  * | Refused | flags u8 (1 rolled back, else removed), u8 0, term u64, lost term u64, lost index u64 |
@@ -51,6 +51,7 @@ import {
   messageVersion,
   pieceHasTerms,
   readConfirmed,
+  readTimed,
   refusedRolledBack,
   snapshotProgress,
   voteGranted,
@@ -169,8 +170,12 @@ const encodeBody = (message: PeerMessage): Uint8Array => {
       return bytes
     }
     case "ReadIndexReply": {
-      const bytes = start(message.index === null ? 12 : 20, message.index === null ? 0 : readConfirmed, message.id)
-      if (message.index !== null) putU64(bytes, 12, message.index)
+      const { clock, id, index } = message
+      const end = index === null ? 12 : 20
+      const flags = (index === null ? 0 : readConfirmed) | (clock === undefined ? 0 : readTimed)
+      const bytes = start(clock === undefined ? end : end + 8, flags, id)
+      if (index !== null) putU64(bytes, 12, index)
+      if (clock !== undefined) putU64(bytes, end, clock)
       return bytes
     }
     case "AdminRequest":

@@ -11,9 +11,10 @@ import type { HistoryEvent } from "../domain/HistoryEvent.ts"
 import type { ClusterId, Identity } from "../domain/Identity.ts"
 import { keepsPast } from "../domain/LogRules.ts"
 import type { Member, Membership } from "../domain/Membership.ts"
-import { after, type LogId, type Revision, type Term } from "../domain/Position.ts"
+import { after, type LogId, type LogIndex, type Revision, type Term } from "../domain/Position.ts"
 import type { MalformedSnapshot, SnapshotHeader } from "../domain/Snapshot.ts"
 import type { Token } from "../domain/Token.ts"
+import { stamp } from "../formats/RecordCodec.ts"
 import { SnapshotWriter } from "../formats/SnapshotWriter.ts"
 import { LogStore, type RecoveredLog } from "../ports/LogStore.ts"
 import {
@@ -23,17 +24,20 @@ import {
   StateStore,
   withoutHistory
 } from "../ports/StateStore.ts"
+import { type Aging, countAge } from "../raft/leases/BackupAge.ts"
 import { listPredecessors, withPredecessors } from "../raft/membership/TombstoneNotes.ts"
 import { founding } from "../raft/rules/Reconfiguration.ts"
-import { decodeCommand } from "../store/Commands.ts"
+import { decodeCommand, encodeCommand } from "../store/Commands.ts"
 import { checkExpiryIndex, countRows } from "../store/expiry/IndexCheck.ts"
 import { chooseStart, isForNewCluster, SnapshotRenewal } from "../store/SnapshotRenewal.ts"
 import { applyRowChanges } from "../store/tables/ChangedRows.ts"
+import { isOfLeaseTable } from "../store/tables/Leases.ts"
 import { RowTables } from "../store/tables/RowTables.ts"
 import { isOfToken } from "../store/tables/Tokens.ts"
 import { drawChance } from "./Identify.ts"
 import { recoverState } from "./Recovery.ts"
 
+export type { Aging } from "../raft/leases/BackupAge.ts"
 export { drawClusterId, drawIncarnation, drawNodeId } from "./Identify.ts"
 
 /** The results of checking a log and a state. If nothing is damaged, `problems` is empty. */
@@ -247,7 +251,7 @@ export const remains: Effect.Effect<Remains, StorageFailed, LogStore | StateStor
     const { done, value: row } = rows.next()
     isOver = done === true
     if (done === true) writer.end()
-    else if (isForNewCluster(row) || isOfToken(row)) writer.add({ _tag: "Session", row })
+    else if (isForNewCluster(row) || isOfToken(row) || isOfLeaseTable(row)) writer.add({ _tag: "Session", row })
   }
   const next = Effect.try({
     try: () => {
@@ -272,14 +276,16 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   identity: Identity & { readonly clusterId: NonNullable<Identity["clusterId"]> },
   self: Omit<Member, "standing">,
   pieces: Effect.Effect<Uint8Array | null, E, R>,
-  { replaces, ...options }: {
+  { keepsTtls = false, replaces, ...options }: {
+    /** Keys keep the time that they had left, and the age of the snapshot does not count. */
+    readonly keepsTtls?: boolean | undefined
     readonly dropTokens?: boolean | undefined
     readonly minRevision?: number | undefined
     /** The cluster that is recovered. Its members stop when they find the new one. */
     readonly replaces?: Pick<Remains, "applied" | "membership"> & { readonly clusterId: ClusterId } | undefined
   } = {}
 ): Effect.fn.Return<
-  SnapshotHeader & { readonly newRevision: Revision; readonly tokens: ReadonlyArray<Token> },
+  SnapshotHeader & { readonly newRevision: Revision; readonly tokens: ReadonlyArray<Token>; readonly aging: Aging },
   E | MalformedSnapshot | SnapshotUnwritten | StorageFailed,
   R | LogStore | StateStore | Scope.Scope
 > {
@@ -305,12 +311,14 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   for (const chunk of rest) yield* incoming.append(chunk)
   const { last, revision } = yield* incoming.prepare
   yield* incoming.install
-  yield* logStore.write({ hardState: { term: last.term, votedFor: null }, reset: last, entries: [] })
+  const { commands, ...aging } = yield* countAge(renewal.leases, last.term, keepsTtls)
+  const entries = commands.map((command, i) => stamp(encodeCommand(command), last.term, last.index + 1 + i as LogIndex))
+  yield* logStore.write({ hardState: { term: last.term, votedFor: null }, reset: last, entries })
   if (chooseStart(header, beginning).isClockBehind) {
     yield* Effect.logWarning(
       `revision ${header.revision} is ahead of this machine's clock, so clusters that are made from the same ` +
         "data may not begin in order: check the clock, and reset resources that keep fencing tokens"
     )
   }
-  return { ...header, newRevision: revision, tokens: renewal.tokens }
+  return { ...header, newRevision: revision, tokens: renewal.tokens, aging }
 })

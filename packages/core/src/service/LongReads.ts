@@ -18,6 +18,8 @@ import { narrowed, pageBytes, toInterval } from "../store/keys/PageBounds.ts"
 import { RangeAt } from "../store/keys/RangeAt.ts"
 import type { Counting } from "../store/keys/RecentCounts.ts"
 import type { Look } from "./Calls.ts"
+import { awaitDeletion } from "./expiry/Deletions.ts"
+import { ReadTime } from "./expiry/ReadTime.ts"
 import { PresentPage } from "./Pages.ts"
 import { type ReadableNode, withTime } from "./TimeLeft.ts"
 
@@ -109,8 +111,13 @@ export const manyLook = (
   let entries: Array<Entry | null> = []
   let bytes = 0
   let from: Revision | undefined
+  const time = new ReadTime(node)
+  let hidden: ReadonlyArray<boolean> = []
   return measured(state, (consistency) => {
     if (revision === null || (at === null && revision < machine.readableFrom)) {
+      const ended = time.search()
+      hidden = ended === null ? [] : keys.map((key) => ended.checkKey(key))
+      if (ended?.isClear === false && consistency !== "stale") return awaitDeletion(state, ended.keys)
       revision = machine.revision
       entries = []
       bytes = 0
@@ -121,7 +128,7 @@ export const manyLook = (
     // Without the past, only the present revision can be read, so all keys are read in this turn.
     const most = machine.hasPast ? workLimit(state) : Number.POSITIVE_INFINITY
     while (entries.length < keys.length) {
-      const found = find(state, keys[entries.length]!, revision, from, most)
+      const found = hidden[entries.length] === true ? null : find(state, keys[entries.length]!, revision, from, most)
       from = typeof found === "number" ? found : undefined
       if (typeof found === "number") return null
       bytes += found?.value.length ?? 0
@@ -154,6 +161,7 @@ export const pageLook = (
   let read: PageAt | null = null
   let result: ListResult | null = null
   let counting: Counting | null = null
+  let hidden = 0
   return measured(state, (consistency) => {
     if (at === null && result !== null && result.revision < machine.readableFrom) {
       result = null
@@ -164,8 +172,13 @@ export const pageLook = (
     const most = machine.hasPast ? workLimit(state) : Number.POSITIVE_INFINITY
     if (result === null) {
       if (at === null) {
-        result = present.read(consistency)
-        if (result === null) return null
+        const found = present.read(consistency)
+        if (found === null) return null
+        const ended = page.count && (page.after !== null || found.more) ? present.time.search() : null
+        const isKnown = ended === null || (ended.checkRange(page.scan) && ended.isComplete)
+        hidden = ended?.keys.size ?? 0
+        if (!isKnown || (hidden > 0 && consistency !== "stale")) return awaitDeletion(state, ended!.keys)
+        result = found
       } else {
         read ??= new PageAt(state, page, at)
         if (!read.goOn(most)) return null
@@ -178,7 +191,7 @@ export const pageLook = (
       }
     }
     if (!page.count) return Exit.succeed(result)
-    counting ??= beginCount(state, page, result, owner)
+    counting ??= beginCount(state, page, result, hidden, owner)
     const count = counting(countWorkLimit(state))
     return count === null ? null : Exit.succeed({ ...result, count })
   })
@@ -217,11 +230,12 @@ class PageAt {
   }
 }
 
-/** Counts the whole range of a page that was read. */
+/** Counts the whole range of a page that was read, without its `hidden` entries. */
 const beginCount = (
   { machine }: NodeState,
   { after, scan }: Page,
   { entries, more, revision: at }: ListResult,
+  hidden: number,
   owner: object | undefined
 ): Counting => {
   const interval = toInterval(scan)
@@ -233,7 +247,8 @@ const beginCount = (
   const counting: Counting = isAll ? () => keys : counts.begin(machine, range)
   return (most) => {
     const count = counting(most)
-    if (count === null || !more) return count
+    if (count === null) return null
+    if (!more || hidden > 0) return count - hidden
     counts.note(range, count)
     const rest = { ...range, from: `${entries.at(-1)!.key}\0` }
     if (after === null && !scan.reverse) counts.note(rest, count - entries.length)

@@ -11,6 +11,8 @@ import type { Page } from "../requests/Page.ts"
 import { narrowed, pageBytes } from "../store/keys/PageBounds.ts"
 import { turnWork } from "../store/keys/Work.ts"
 import type { Look } from "./Calls.ts"
+import { awaitDeletion } from "./expiry/Deletions.ts"
+import { ReadTime } from "./expiry/ReadTime.ts"
 import { type ReadableNode, withTime } from "./TimeLeft.ts"
 
 /** The work of reading a row of a page, in bytes copied. */
@@ -24,6 +26,7 @@ interface Rest extends Pick<Page, "after" | "limit"> {
 }
 
 export class PresentPage {
+  readonly time: ReadTime
   private readonly node: ReadableNode
   private readonly page: Page
   /** The part that is still to be read into the cache; null unless that has begun. */
@@ -32,6 +35,7 @@ export class PresentPage {
   constructor(node: ReadableNode, page: Page) {
     this.node = node
     this.page = page
+    this.time = new ReadTime(node)
   }
 
   /** Returns null if it must be called again in a later turn. */
@@ -48,6 +52,7 @@ export class PresentPage {
     const { node, page: { scan } } = this
     const { machine, reads } = node.state
     const isTimed = machine.ends.timedCount > 0
+    const ended = this.time.search()
     const entries: Array<Entry> = []
     let bytes = 0
     let more = false
@@ -57,6 +62,11 @@ export class PresentPage {
     machine.order(Number.POSITIVE_INFINITY)
     for (const entry of machine.scan(narrowed({ after: part.after, scan }))) {
       if (entry.key === part.after) continue
+      if (ended?.checkEntry(entry) === true) {
+        more = !ended.isComplete
+        if (more) break
+        continue
+      }
       const weight = utf8Length(entry.key) + entry.value.length
       if (entries.length === part.limit || (entries.length > 0 && bytes + weight > part.bytes)) {
         more = true
@@ -68,8 +78,14 @@ export class PresentPage {
       uncached = { after: entry.key, limit: part.limit - entries.length, bytes: part.bytes - bytes }
       break
     }
-    reads.looked(Math.max(bytes + rowWeight * entries.length, machine.work - work))
+    reads.looked(Math.max(bytes + rowWeight * (entries.length + (ended?.keys.size ?? 0)), machine.work - work))
     this.uncached = uncached
+    // Its size has ended this page, so the caller may read the rest at this revision, which does not change.
+    if (more && entries.length < part.limit && consistency !== "stale") ended?.checkRange(narrowed(this.page))
+    // A page that has more to come must have an entry to go on from.
+    if (ended?.isClear === false && (consistency !== "stale" || (more && entries.length === 0))) {
+      return awaitDeletion(node.state, ended.keys)
+    }
     return uncached === null ? { entries, more, revision: machine.revision, consistency } : null
   }
 }

@@ -15,6 +15,7 @@ import { owned } from "../requests/Values.ts"
 import { turnWork } from "../store/keys/Work.ts"
 import type { Share } from "./admission/Share.ts"
 import { checkpointWith, checkRunning, readSnapshot, runCopyStep } from "./Backup.ts"
+import { ReadTime } from "./expiry/ReadTime.ts"
 import { countingRefusal } from "./NodeStatus.ts"
 import { withTime } from "./TimeLeft.ts"
 
@@ -55,16 +56,62 @@ export const copyPages = Effect.fnUntraced(function*(
   // The page is not kept during the waits below.
   const first = yield* Effect.map(
     readPage(page, at),
-    ({ applied, result: { entries, more, revision } }): ServedCopy | LogIndex =>
-      more ? applied : { revision, entries: Stream.fromArray(entries), ownsValues: true }
+    ({ applied, result: { consistency, entries, more, revision } }): ServedCopy | FirstPage =>
+      more
+        ? { applied, isStale: consistency === "stale" }
+        : { revision, entries: Stream.fromArray(entries), ownsValues: true }
   )
-  if (typeof first !== "number") return first
+  if (!("applied" in first)) return first
+  const index = at === null && !first.isStale ? yield* awaitEnded(node, page, readPage) : first.applied
   const prepare = Effect.gen(function*() {
     if (share !== undefined) yield* countingRefusal(node, share.holdCopy(deadline - clock()))
-    if (at === null || !machine.isSaved(at)) yield* checkpointWith(node, first, deadline - clock())
+    if (at === null || !machine.isSaved(at)) yield* checkpointWith(node, index, deadline - clock())
   })
   if (at !== null) return yield* copyPast(node, page, at, prepare, readPage)
   yield* prepare
+  const copy = yield* copyPresent(node, page, readPage)
+  return first.isStale ? hideEnded(node, copy) : copy
+})
+
+interface FirstPage {
+  readonly applied: LogIndex
+  readonly isStale: boolean
+}
+
+/**
+ * Reads the keys of the range in pages, each of which waits for the deletion of its ended keys. That stops once the
+ * whole store has none from before the call. Returns the index that the copy must include.
+ */
+const awaitEnded = Effect.fnUntraced(function*(
+  node: RaftNode,
+  page: Page,
+  readPage: ReadPage
+): Effect.fn.Return<LogIndex, ReadError | Compacted> {
+  const time = new ReadTime(node)
+  const keys = { ...page, scan: { ...page.scan, keysOnly: true } }
+  let { after } = page
+  while (time.search() !== null) {
+    const { result: { entries, more } } = yield* readPage({ ...keys, after }, null)
+    if (!more) break
+    after = entries.at(-1)!.key
+  }
+  return node.state.machine.applied
+})
+
+/** A key with a time to live that is gone since the checkpoint may have ended before the call, so it is hidden too. */
+const hideEnded = ({ state: { machine } }: RaftNode, copy: ServedCopy): ServedCopy => {
+  const isShown = ({ expiresInMs, key, ttl }: Entry): boolean =>
+    ttl === undefined || (expiresInMs === undefined ? machine.metadata(key) !== undefined : expiresInMs > 0)
+  const hide = (all: RangeCopy["entries"]): RangeCopy["entries"] => Stream.filter(all, isShown)
+  const { entries, measure } = copy
+  return { ...copy, entries: hide(entries), measure: measure && ((bytes) => hide(measure(bytes))) }
+}
+
+const copyPresent = Effect.fnUntraced(function*(
+  node: RaftNode,
+  page: Page,
+  readPage: ReadPage
+): Effect.fn.Return<ServedCopy, ReadError, Scope.Scope> {
   const { past } = node.stateStore
   if (past === undefined) return yield* copyFromSnapshot(node, scanAfter(page))
   const copy = yield* runCopyStep(node, past.copy(scanAfter(page)))

@@ -11,30 +11,37 @@ import { type Checked, checkKeys, keyOf } from "../requests/Checks.ts"
 import type { Page } from "../requests/Page.ts"
 import { atOf, deadlineOf, demandOf, pageOf, type ReadDemand } from "../requests/Requests.ts"
 import type { Calls, Look } from "./Calls.ts"
+import { awaitDeletion } from "./expiry/Deletions.ts"
 import { awaitFloor, explainFloorWait } from "./FloorWait.ts"
 import { demandAt, entryLook, manyLook, pageLook } from "./LongReads.ts"
 import { presentPageLook } from "./Pages.ts"
 import { copyPages, type ServedCopy } from "./RangeCopies.ts"
 import { withTime } from "./TimeLeft.ts"
 
-/** The present entry of a key. The value belongs to the node, unless it `isCopied`. */
+const notFound = (key: Key, revision: Revision, consistency: ReadEntry["consistency"]): Exit.Exit<never, KeyNotFound> =>
+  Exit.fail(answered(() => new KeyNotFound({ key, revision, consistency })))
+
+/** The present entry of a key, as a `Look`. The value belongs to the node, unless it `isCopied`. */
 const lookUp = (
   node: RaftNode,
   key: Key,
   consistency: ReadEntry["consistency"],
   isCopied = false
-): Exit.Exit<ReadEntry, KeyNotFound> => {
+): Exit.Exit<ReadEntry, KeyNotFound> | null => {
   const { machine, reads } = node.state
   const { diskWork, revision } = machine
   const entry = machine.get(key)
   reads.looked(machine.diskWork - diskWork)
-  if (entry === undefined) return Exit.fail(answered(() => new KeyNotFound({ key, revision, consistency })))
+  if (entry === undefined) return notFound(key, revision, consistency)
   // Every read runs this, and naming the fields is faster than a spread.
   const { createRevision, leaseId, modRevision, version } = entry
   const value = isCopied ? new Uint8Array(entry.value) : entry.value
   reads.looked(value.length)
   const found = { key, value, createRevision, modRevision, version, leaseId, revision, consistency }
-  return Exit.succeed(machine.ends.timedCount === 0 ? found : withTime(node, found))
+  if (machine.ends.timedCount === 0) return Exit.succeed(found)
+  const timed: ReadEntry = withTime(node, found)
+  if (timed.expiresInMs !== 0) return Exit.succeed(timed)
+  return consistency === "stale" ? notFound(key, revision, consistency) : awaitDeletion(node.state, [key])
 }
 
 /** Reads at revision `at`, or at the present one. `begin` makes the state of one run. */

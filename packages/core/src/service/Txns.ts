@@ -38,6 +38,8 @@ import { measurePastReads } from "../store/commands/PastReadSizes.ts"
 import { type FinishedTxn, type Running, type TxnMode, TxnRun } from "../store/commands/TxnRun.ts"
 import type { Txn, TxnResult } from "../Txn.ts"
 import type { Calls, Look } from "./Calls.ts"
+import { awaitDeletion } from "./expiry/Deletions.ts"
+import { ReadTime } from "./expiry/ReadTime.ts"
 import { awaitFloor } from "./FloorWait.ts"
 import { serveIndexRequest } from "./IndexCalls.ts"
 import { leastTtl, tooManyLeases } from "./LeaseCalls.ts"
@@ -87,6 +89,19 @@ export const runLook = (node: NodeState, begin: (mode: TxnMode) => Running): Loo
 /** At the present revision, or again if it is `known`. */
 const txnLook = (node: NodeState, txn: Command, known?: Known): Look<Seen, Compacted> =>
   runLook(node, (mode) => new TxnRun(node.machine, txn, { ...mode, ...known }))
+
+/** Executes a txn that only reads, once the ended keys that it would meet are deleted. */
+const presentLook = (node: RaftNode, txn: Command): Look<Seen, Compacted> => {
+  const time = new ReadTime(node)
+  let look: Look<Seen, Compacted> | null = null
+  return (consistency) => {
+    const ended = look === null ? time.search() : null
+    ended?.checkCommand(txn)
+    if (ended?.isClear === false) return awaitDeletion(node.state, ended.keys)
+    look ??= txnLook(node.state, txn)
+    return look(consistency)
+  }
+}
 
 /** Measures the reads of the past of a txn. */
 const sizesLook = (node: NodeState, txn: Command): Look<PastReadSizes, never> => {
@@ -174,7 +189,7 @@ class TxnCall {
   private read(command: Command, demand: ReadDemand): Effect.Effect<TxnResult, ReadError | Refused> {
     const { calls, node } = this
     return Effect.flatMap(
-      Effect.suspend(() => calls.read(demand, this.left, txnLook(node.state, command))),
+      Effect.suspend(() => calls.read(demand, this.left, presentLook(node, command))),
       ({ end, revision }): Effect.Effect<TxnResult, ReadError | Refused> =>
         end._tag === "Executed"
           ? readStored(node, () => toResult(node, end.succeeded, revision, end.responses ?? []))

@@ -3,7 +3,7 @@
  *
  * Invariant: nothing from another cluster can be mistaken for something of the new one. The other cluster may be the
  * old one, which may still run, or one made from the same snapshot. So the cluster id is random. Sessions, leases and
- * the entries attached to leases are dropped, and the history is cut. Keys keep the rest of their time to live.
+ * the entries attached to leases are dropped, and the history is cut. Keys keep their ends by the store's clock.
  *
  * Revisions and log indexes, from which session ids derive, continue at the wall clock (`order/FirstRevision.ts`).
  */
@@ -18,8 +18,9 @@ import type { Token } from "../domain/Token.ts"
 import { SnapshotReader } from "../formats/SnapshotReader.ts"
 import { SnapshotWriter } from "../formats/SnapshotWriter.ts"
 import { isExpiryBlock, isOfTimedKey } from "./expiry/ExpiryRows.ts"
+import { Fingerprint } from "./tables/Fingerprint.ts"
 import { isOfIndex } from "./tables/Indexes.ts"
-import { isOfClock } from "./tables/Leases.ts"
+import { isOfClock, isOfLeaseTable, Leases } from "./tables/Leases.ts"
 import { numberIn, tableSpan } from "./tables/TableRow.ts"
 import { isOfToken, tokenIn } from "./tables/Tokens.ts"
 
@@ -83,6 +84,8 @@ export const renewedHeader = (
 export class SnapshotRenewal {
   /** The tokens of the snapshot so far, kept or not. */
   readonly tokens: Array<Token> = []
+  /** Its leases so far, and its clock. */
+  readonly leases = new Leases(new Fingerprint())
   private readonly reader: SnapshotReader
   private writer: SnapshotWriter | null = null
   private chunks: Array<Uint8Array> = []
@@ -94,6 +97,8 @@ export class SnapshotRenewal {
         this.writer = new SnapshotWriter(renewedHeader(header, into), (chunk) => void this.chunks.push(chunk))
       },
       row: (row) => {
+        const flaw = row._tag === "Session" && isOfLeaseTable(row.row) ? this.leases.load(row.row) : null
+        if (flaw !== null) throw new MalformedSnapshot(`a lease cannot be read: ${flaw}`)
         const isKept = row._tag === "Entry"
           ? keepsLeases || row.entry.leaseId === null
           : row._tag === "Session" &&

@@ -165,3 +165,17 @@ it("a node whose peers were both rolled back stays stopped, so that its writes c
   serve(replicas, successor)
   assert.strictEqual(new TextDecoder().decode(replicas.call(successor.id, (kv) => kv.get("k")).value), "newer")
 })
+
+it.each(["recover", "restore"] as const)("%s counts the age of the data, and the time until the start", (command) => {
+  const replicas = wholeCluster(3, { checksRaft: false, settings: { checkpointInterval: T } })
+  const source = replicas.node(replicas.leader!.id)
+  for (const time of [50, 150, 400]) replicas.call(source.id, (kv) => kv.set(`${time}`, "", { ttl: time * T }))
+  for (const node of replicas.all) Object.assign(node, { onEnd: () => {} }).crash()
+  replicas.run(100 * T)
+  const successor = recover(replicas, source, command)
+  replicas.run(100 * T)
+  serve(replicas, successor)
+  const { entries } = replicas.call(successor.id, (kv) => kv.list())
+  assert.deepStrictEqual(entries.map(({ key }) => key), ["400"], "I310")
+  assert.closeTo(entries[0]!.expiresInMs!, 200 * T, 15 * T, "I141")
+})

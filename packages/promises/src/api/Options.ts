@@ -208,7 +208,7 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly heartbeat?: Duration | undefined
   /** Enables `lease` reads: how much faster one member's clock may run than another's, as a fraction. */
   readonly clockDrift?: number | undefined
-  /** Times to live also pass while the cluster is down, by the wall clocks of a quorum. Default: false. */
+  /** Times to live also pass while the cluster is down, by the wall clocks of a quorum. Default: true. */
   readonly countDowntime?: boolean | undefined
   /** A voter that has been silent for this long changes places with a learner. Default: 10 election timeouts. */
   readonly replaceAfter?: Duration | undefined

@@ -34,6 +34,8 @@ const assertOpens = async (name: string): Promise<void> => {
   const node = await startNode(writers.state, {
     dataDir: join(folder, "node"),
     raft: await drawAddress(),
+    // A recording with the time of its store's clock would lose keys as it gets older.
+    countDowntime: !isAtLeast(name, "0.10.0"),
     backup: existsSync(bucket) ? pathToFileURL(bucket).href : undefined
   })
   onTestFinished(node.close)
@@ -48,7 +50,8 @@ const assertRestores = async (name: string, source: "backup" | "bucket"): Promis
   const { contents, writers } = unpackRecording(name, folder)
   const [dataDir, raft] = [join(folder, "restored"), await drawAddress()]
   const from = source === "backup" ? source : pathToFileURL(join(folder, source)).href
-  await runProgram(folder, "restore", from, "--data-dir", dataDir, "--raft", `${raft.host}:${raft.port}`)
+  // Otherwise the result would depend on the age of the recording.
+  await runProgram(folder, "restore", from, "--keep-ttls", "--data-dir", dataDir, "--raft", `${raft.host}:${raft.port}`)
   const node = await startNode(writers.state, { dataDir, raft })
   onTestFinished(node.close)
   const { keys, leases, revision } = await readContents(node, null)

@@ -183,6 +183,8 @@ const makeWorld = (
       backupKeep: random.pick([5 * T, 30 * T, 1000 * T]),
       limits: random.chance(0.5) ? { logEntries: 8, historyRevisions: 32 } : {},
       clockDrift: random.pick([undefined, 0.06]),
+      // Each new replica brings another wrong wall clock. A start from the bucket counts the time without them.
+      countDowntime: false,
       ...(kind === "takeover" && { takeoverAfter })
     },
     clocks: () => ({ rate: random.between(0.975, 1.025), wallOffsetMs: 3_600_000 + random.between(-20 * T, 20 * T) }),

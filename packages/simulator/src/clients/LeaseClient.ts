@@ -29,6 +29,7 @@ export const leaseHappenings = [
   "lease kept alive",
   "lease ended",
   "timed key ended",
+  "key read at its end",
   "key attached in a txn"
 ] as const
 
@@ -53,10 +54,10 @@ const promised = <A, E>(
   ttlOf: (answer: A) => number
 ): Effect.Effect<boolean> =>
   Effect.suspend(() => {
-    const sentAt = host.world.now
+    const [sentAt, { elections }] = [host.world.now, ledger]
     return Effect.map(Effect.result(call), (result) => {
       if (Result.isFailure(result)) return false
-      const promise = { ttl: ttlOf(result.success), sentAt, rate: host.rate }
+      const promise = { ttl: ttlOf(result.success), sentAt, rate: host.rate, answeredAt: host.world.now, elections }
       ledger.promises.set(name, promise)
       const endedAt = typeof name === "number" ? ledger.endedAt.get(name) : undefined
       if (endedAt !== undefined && ledger.isEarly(promise, endedAt)) {

@@ -40,7 +40,8 @@ const recorded = ({ coverage, host, isLoaded, kv, ledger, random }: LockClientPa
       return Effect.map(call, (answer) => {
         const id = idOf(answer)
         const latest = Math.max(sentAt, ledger.promises.get(id)?.sentAt ?? 0)
-        ledger.promises.set(id, { ttl: answer.ttl, sentAt: latest, rate: host.rate })
+        const times = { sentAt: latest, answeredAt: host.world.now, elections: ledger.elections }
+        ledger.promises.set(id, { ttl: answer.ttl, rate: host.rate, ...times })
         return answer
       })
     })

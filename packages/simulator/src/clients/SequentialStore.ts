@@ -127,7 +127,9 @@ export class SequentialStore {
         return this.leases.delete(command.lease) && this.end(this.ends.filter(({ lease }) => lease === command.lease))
       case "AdvanceClock": {
         this.clockMs = Math.max(this.clockMs, command.ms)
-        const due = this.ends.filter(({ until }) => until !== null && until <= this.clockMs)
+        const due = this.ends.filter(({ key, until }) =>
+          until !== null && until <= this.clockMs && command.keys?.includes(key) !== false
+        )
         due.sort((a, b) => a.until! - b.until! || a.revision - b.revision)
         return this.end(due.slice(0, command.most))
       }

@@ -1,5 +1,5 @@
 /**
- * A leader's part in leases and times to live: it keeps leases alive, and decides when they and timed keys end.
+ * A leader's part in leases: it keeps them alive, and decides when they end. It also drives `TimeKeeper.ts`.
  *
  * - It begins once it has applied its own first entry: until then, an end that an earlier leader decided may come.
  * - A keep-alive is acknowledged only after a quorum has answered a round of contact that began after it arrived
@@ -7,16 +7,13 @@
  *   whoever leads next.
  * - After a pause of this process every lease seems to be over, while keep-alives wait in the sockets. So the end of a
  *   lease is decided with a later heartbeat than the one that finds it due, after a quorum has answered a round in
- *   between, and the round begins again after a pause.
+ *   between, and the round begins again after a pause. That is bounded, since a busy process keeps pausing.
  * - The state may be behind the log. No expiry is logged behind a revocation, since the id may be granted again in
  *   between. An answer waits for a revocation of its lease, and for a grant that a follower may have applied first.
  * - A keep-alive of a marked lease also waits until the mark is cleared (`LeaseMarking.ts`).
  * - Nothing ends during a transfer of leadership, since the successor knows of no keep-alives.
  */
 import { DeadlineExceeded } from "../../DistKvError.ts"
-import type { LogIndex, Term } from "../../domain/Position.ts"
-import { isCounting } from "../../store/commands/GuardedTxn.ts"
-import { clockGrainMs, windowGrainMs } from "../../store/tables/Attachment.ts"
 import type { Lease } from "../../store/tables/Leases.ts"
 import type { LeaderLog } from "../log/LeaderLog.ts"
 import type { Replication } from "../log/Replication.ts"
@@ -27,23 +24,18 @@ import type { Administer } from "../roles/NodeMessage.ts"
 import type { NodeState } from "../roles/NodeState.ts"
 import { isQuorum } from "../rules/Quorum.ts"
 import { ReadQueue } from "../rules/ReadIndex.ts"
-import { Downtime } from "./Downtime.ts"
 import { LeaseEnds } from "./LeaseEnds.ts"
 import { LeaseMarking } from "./LeaseMarking.ts"
 import { shortLeaseMs } from "./LongLeases.ts"
 import { isLostLease, mayServe } from "./Permit.ts"
 import { revocationsIn } from "./Revocations.ts"
 import { allowanceFor, type StoreClock } from "./StoreClock.ts"
+import { TimeKeeper } from "./TimeKeeper.ts"
 
 /** The most leases that are taken over in one turn, and the most whose end is decided with one heartbeat. */
 const leasesAtOnce = 1000
-/** The most timed keys that one entry deletes. */
-const keysAtOnce = 2000
-/**
- * While keys have a time to live, the clock is logged in case all nodes crash. The interval doubles from the shortest
- * to the longest, so that short terms add up too.
- */
-const logIntervalMs = { shortest: 1000, longest: 10_000 }
+/** The end of leases is put off for so many pauses of this process in a row. */
+const maxPauses = 2
 
 /** A question about leases. */
 export type LeaseRequest = Administer & { readonly command: { readonly _tag: "LeaseTimes" } }
@@ -61,15 +53,10 @@ interface Held {
 }
 
 export class LeaseKeeper {
-  /** Null without `countDowntime`. */
-  readonly downtime: Downtime | null
-  /** True until the keys that have ended during a downtime are deleted. No call is served before. */
-  holdsCalls: boolean
-  /** False until this leader knows the time. */
-  hasBegun = false
+  readonly time: TimeKeeper
+  private hasBegun = false
   private readonly node: NodeState
   private readonly storeClock: StoreClock
-  private readonly term: Term
   private readonly log: LeaderLog
   private readonly replication: Replication
   private readonly ends: LeaseEnds
@@ -86,19 +73,12 @@ export class LeaseKeeper {
   private round = 0
   private hasBeat = false
   private lastBeatAt: number
-  /** The last entry that deletes timed keys. The next one waits until it is applied. */
-  private expiryIndex = 0 as LogIndex
-  /** The last time in the log. */
-  private loggedMs = Number.NEGATIVE_INFINITY
-  /** The store's time when this leader began. */
-  private beganMs = 0
-  /** The time to which this leader has advanced the clock after a downtime. */
-  private resumedMs = Number.NEGATIVE_INFINITY
+  /** The pauses since the last punctual heartbeat at which no lease was due. */
+  private pauses = 0
 
   constructor(node: NodeState, storeClock: StoreClock, log: LeaderLog, replication: Replication) {
     this.node = node
     this.storeClock = storeClock
-    this.term = node.term
     this.log = log
     this.replication = replication
     const { test } = storeClock
@@ -106,17 +86,11 @@ export class LeaseKeeper {
     if (test !== null) test.findNextLeaseEnd = () => this.ends.findNextEnd(test.isKept)
     this.marking = new LeaseMarking(node, log)
     this.lastBeatAt = node.now
-    this.downtime = node.parts.countDowntime ? new Downtime(node, log.notes) : null
-    this.holdsCalls = node.parts.countDowntime
+    this.time = new TimeKeeper(node, storeClock, log)
   }
 
   get size(): number {
     return this.early.length + this.asked.size + this.held.length
-  }
-
-  /** True if the term must end, so that the next one counts a suspend of this machine. */
-  get hasSlept(): boolean {
-    return this.downtime !== null && this.downtime.hasSlept()
   }
 
   /** Answers how long leases last, once a quorum has confirmed that this node leads. */
@@ -135,36 +109,15 @@ export class LeaseKeeper {
   needsBeat(now: number): boolean {
     const { ends, node, storeClock } = this
     return !this.hasBegun || this.inherited !== null || this.due.length > 0 || this.held.length > 0 ||
-      !mayServe(node) || this.hasSlept || ends.nextDeadline <= storeClock.leaseTime(now) ||
-      node.machine.ends.nextEnd <= storeClock.time(now)
-  }
-
-  /** Makes sure that the log has the present time before a key is set with a time to live. It needs `hasBegun`. */
-  tellTime(record: Uint8Array): void {
-    const ms = this.clock
-    const grainMs = this.storeClock.test !== null ? 1 : isCounting(record) ? windowGrainMs : clockGrainMs
-    if (ms - this.loggedMs >= grainMs) this.advance(ms, 0)
-  }
-
-  /** The node closes. The time since the last entry would be lost if the other nodes close too. */
-  close(): void {
-    if (this.hasBegun && this.node.machine.ends.timedCount > 0) this.advance(this.clock, 0)
+      !mayServe(node) || ends.nextDeadline <= storeClock.leaseTime(now) || this.time.needsBeat(now)
   }
 
   /** Decides what ends. All messages of the turn have been read. `mayEnd` is false during a transfer of leadership. */
   decide(mayEnd: boolean): void {
     if (!this.hasBegun && !this.begin(mayEnd)) return
     const { machine, now, parts } = this.node
-    const { ends } = machine
-    this.replication.clock = ends.timedCount > 0 ? this.clock : undefined
-    // More keys were over than one entry may delete.
-    if (mayEnd && ends.nextEnd <= this.loggedMs && this.mayEndKeys) {
-      this.advance(this.loggedMs, keysAtOnce)
-    }
-    if (this.holdsCalls && machine.applied >= this.expiryIndex && ends.nextEnd > this.resumedMs) {
-      this.holdsCalls = false
-      this.node.turn.goOn()
-    }
+    this.replication.clock = this.time.findClock(machine.applied)
+    this.time.decide(mayEnd, this.hasBeat)
     // Keep-alives that have waited for this leader get a heartbeat to arrive, and so need no marks.
     if (this.inherited !== null && (this.hasBeat || this.isInheriting)) this.inherit(this.inherited)
     this.marking.flush(mayEnd)
@@ -175,18 +128,20 @@ export class LeaseKeeper {
     if (!mayServe(this.node)) this.sweep()
     const wasPaused = now - this.lastBeatAt > parts.electionTimeout / 2 && !this.storeClock.isSkipping
     this.lastBeatAt = now
-    if (!mayEnd || wasPaused) {
+    if (!mayEnd || (wasPaused && this.pauses++ < maxPauses)) {
       if (this.due.length > 0) this.round = this.replication.beginRound()
       return
     }
     this.endLeases()
-    this.endKeys()
+    if (!wasPaused && this.due.length === 0) this.pauses = 0
   }
 
   /** Asks for the turn in which this keeper begins, so that waiting calls need no heartbeat for that. */
-  beginSoon(): void {
-    if (this.hasBegun || !this.log.hasAppliedOwn || this.downtime !== null) return
-    if (this.early.length > 0 || this.node.writes.parkedCount > 0) this.node.turn.goOn()
+  beginSoon(mayAppend: boolean): void {
+    const { early, log, node, time } = this
+    time.wake()
+    if (this.hasBegun || !log.hasAppliedOwn || time.findStart(mayAppend) === null) return
+    if (early.length > 0 || node.writes.parkedCount > 0 || time.holdsCalls) node.turn.goOn()
   }
 
   /** Begins a round of contact if requests wait for one. */
@@ -222,8 +177,7 @@ export class LeaseKeeper {
     node.machine.leases.observer = null
     for (const request of this.early) node.changes.wait(request)
     for (const { request } of [...this.held, ...this.asked.drain().reads]) node.changes.wait(request)
-    // If it leads again, it goes on from here. The log's time may be much older.
-    if (this.hasBegun) this.storeClock.hear({ term: this.term, ms: this.clock }, node.now)
+    this.time.end()
   }
 
   private answer(round: number): void {
@@ -278,10 +232,6 @@ export class LeaseKeeper {
     })
   }
 
-  private get clock(): number {
-    return Math.floor(this.storeClock.time(this.node.now))
-  }
-
   private get leaseTime(): number {
     return this.storeClock.leaseTime(this.node.now)
   }
@@ -292,19 +242,13 @@ export class LeaseKeeper {
 
   private begin(mayAppend: boolean): boolean {
     if (!this.log.hasAppliedOwn) return false
-    const ms = this.downtime === null ? 0 : mayAppend ? this.downtime.findTime() : null
+    const ms = this.time.findStart(mayAppend)
     if (ms === null) return false
-    const { machine: { leases }, now, term } = this.node
     this.hasBegun = true
-    this.storeClock.lead(term, leases.clock, now)
-    if (ms > this.clock) {
-      this.storeClock.hear({ term, ms }, now)
-      this.advance(this.resumedMs = ms, keysAtOnce)
-    }
+    this.time.begin(ms, mayAppend)
     if (mayAppend) this.writeNotes()
-    this.beganMs = this.clock
     this.marking.begin()
-    const held = withoutNotes(leases)
+    const held = withoutNotes(this.node.machine.leases)
     this.inherited = held.values()
     held.observe({
       granted: (lease) => void this.ends.renew(lease, this.leaseTime),
@@ -320,7 +264,7 @@ export class LeaseKeeper {
 
   private writeNotes(): void {
     this.log.notes.write("uploads", this.node.parts.permit?.isNeeded === true ? [shortLeaseMs] : null)
-    this.downtime?.note(this.clock)
+    this.time.writeNote()
     noteUpgrade(this.node, this.log.notes)
   }
 
@@ -361,33 +305,5 @@ export class LeaseKeeper {
       ? this.ends.takeDue(this.leaseTime + (isSkipping ? slotMs : 0))
       : this.ends.takeExactlyDue(this.leaseTime, test.isKept)
     if (this.due.length > 0) this.round = this.replication.beginRound()
-  }
-
-  /**
-   * If millions of keys are due, they end as fast as checkpoints write their deletion, and leave room for other writes.
-   * New keys do not count, so that writers cannot outrun the expiry.
-   */
-  private get mayEndKeys(): boolean {
-    const { diskSpeed, machine, parts } = this.node
-    // On a slow disk, a checkpoint that is full and has ended keys already takes no more, unless calls wait for them.
-    const isFull = diskSpeed.isCheckpointFull && machine.applied - machine.unfrozen.entries < this.expiryIndex
-    if ((isFull || this.log.memory.holdsExpiry) && !this.holdsCalls) return false
-    return machine.applied >= this.expiryIndex && machine.ends.netRemovedBytes <= parts.maxDirtyBytes / 4
-  }
-
-  private endKeys(): void {
-    const { machine } = this.node
-    if (machine.ends.timedCount === 0 || !this.mayEndKeys) return
-    const ms = this.clock
-    const interval = Math.min(logIntervalMs.longest, Math.max(logIntervalMs.shortest, this.loggedMs - this.beganMs))
-    if (machine.ends.nextEnd <= ms || ms - this.loggedMs >= interval) this.advance(ms, keysAtOnce)
-  }
-
-  private advance(ms: number, keys: number): void {
-    const most = Math.min(keys, Math.ceil(this.node.diskSpeed.limit), this.log.memory.maxExpiringKeys)
-    const index = this.log.add({ _tag: "AdvanceClock", term: this.node.term, ms, most })
-    if (most > 0) this.expiryIndex = index
-    this.loggedMs = ms
-    this.log.observe()
   }
 }

@@ -3,9 +3,11 @@
  * (thesis §6.4.1).
  */
 import type { NodeId } from "../../domain/Identity.ts"
+import { endsNamedKeys } from "../../domain/LogRules.ts"
 import type { PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { mayServe } from "../leases/Permit.ts"
+import type { TimeKeeper } from "../leases/TimeKeeper.ts"
 import type { Replication } from "../log/Replication.ts"
 import type { Witness } from "../roles/Leadership.ts"
 import type { NodeState } from "../roles/NodeState.ts"
@@ -19,9 +21,11 @@ export class LeaderReads {
   leaseUntil = Number.NEGATIVE_INFINITY
   private readonly node: NodeState
   private readonly replication: Replication
+  private readonly time: Pick<TimeKeeper, "findClock">
   private readonly queue = new ReadQueue<PendingRead>()
 
-  constructor(node: NodeState, replication: Replication) {
+  constructor(node: NodeState, replication: Replication, time: LeaderReads["time"]) {
+    this.time = time
     this.node = node
     this.replication = replication
     for (const read of node.reads.takeWaiting()) this.queue.add(read)
@@ -58,7 +62,9 @@ export class LeaderReads {
 
   private answer(to: NodeId, id: number, index: LogIndex): void {
     this.replication.awaited(to, index)
-    this.node.send(to, { _tag: "ReadIndexReply", id, index })
+    // The follower's own estimate of the time is behind by the delay of the last heartbeat, which has no bound.
+    const clock = endsNamedKeys(this.node.membership) ? this.time.findClock(index) : undefined
+    this.node.send(to, { _tag: "ReadIndexReply", id, index, ...(clock !== undefined && { clock }) })
   }
 
   /** Removes reads that have expired. */

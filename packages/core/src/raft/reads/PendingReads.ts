@@ -40,6 +40,8 @@ export interface PendingRead {
   /** The index that the state must have reached; null until the leader has answered. */
   readIndex: LogIndex | null
   settled: boolean
+  /** True once it has met a key whose time has passed. */
+  awaitsDeletion?: true
   /** The credential that asks; undefined for the node's own process and for admins. */
   readonly share?: object | undefined
 }
@@ -76,6 +78,8 @@ export class PendingReads {
   private unpaused = 0
   /** How long reads that skipped the queue have waited for the disk since the last turn, in the unit of `Work.ts`. */
   private immediateWork = 0
+  /** The index that the read which is being served waits for; 0 if it does not. */
+  private awaitedIndex = 0
   count = 0
   /** How often a caller was told to read. */
   servedCount = 0
@@ -188,6 +192,8 @@ export class PendingReads {
           : new DeadlineExceeded({
             message: read.readIndex === null
               ? "the leader could not confirm within the deadline that it is still the leader"
+              : read.awaitsDeletion === true
+              ? "the read has met keys whose ttl has passed, and they were not deleted within the deadline; try again"
               : "this node did not reach the required revision, or did not finish reading, within the deadline"
           })
       )
@@ -220,8 +226,17 @@ export class PendingReads {
     read.settled = false
     read.settle = settle
     this.admit(read)
+    if (this.awaitedIndex > 0) {
+      read.awaitsDeletion = true
+      return this.byIndex.add(read.readIndex = this.awaitedIndex as LogIndex, read)
+    }
     this.begun.add(read)
     this.unfinished.push(read)
+  }
+
+  /** The read that is being served has met ended keys. `again` lets it wait until this index is applied. */
+  awaitEntry(index: number): void {
+    this.awaitedIndex = index
   }
 
   /** Adds the cost of a caller's read, in bytes. */
@@ -258,6 +273,7 @@ export class PendingReads {
       this.leave(read)
       this.weight += answerWeight
       this.servedCount++
+      this.awaitedIndex = 0
       tell(read, null)
     }
     // If a read has found damaged data, the node has stopped and settled all others.

@@ -129,6 +129,9 @@ export class Follower implements RoleBehaviour {
         return answerUnled(node, envelope, message)
       case "ReadIndexReply":
         this.checkReadIndex(from, message)
+        if (message.clock !== undefined && from === node.leader) {
+          this.storeClock.hear({ term: node.term, ms: message.clock }, node.now)
+        }
         return takeAnswer(node, from, message)
       case "ForwardReply":
       case "AdminReply":
@@ -278,7 +281,7 @@ export class Follower implements RoleBehaviour {
     // A leader acts on each report of a member that closes or lacks room.
     const isAwaited = node.replica?.isLeaving === true || report.full || space?.stalledWith !== undefined ||
       space?.discardedFor !== undefined
-    if (!this.repeats.isNeeded(report) && !isAwaited) return
+    if (!this.repeats.isNeeded(report, node.now) && !isAwaited) return
     if (!node.send(node.leader, report)) this.repeats = new RepeatedReports()
   }
 

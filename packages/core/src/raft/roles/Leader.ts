@@ -89,19 +89,19 @@ export class Leader implements Leadership, RoleBehaviour {
     this.space = new ClusterSpace(node, this.replication, () => this.proposals.takeParked())
     this.log = new LeaderLog(node, traces, this.space)
     this.replication.beginRound()
-    this.reads = new LeaderReads(node, this.replication)
     this.leases = new LeaseKeeper(node, storeClock, this.log, this.replication)
-    const { catchingUp, changes, disks, health, leases, log, replication, space, transfer } = this
+    this.reads = new LeaderReads(node, this.replication, this.leases.time)
+    const { catchingUp, changes, disks, health, leases: { time }, log, replication, space, transfer } = this
     this.memory = log.memory
-    this.gate = new WriteGate(node, { catchingUp, changes, disks, leases, log, space, transfer })
-    this.proposals = new Proposals(node, { catchingUp, health, leases, log, replication }, this.gate)
+    this.gate = new WriteGate(node, { catchingUp, changes, disks, log, space, time, transfer })
+    this.proposals = new Proposals(node, { catchingUp, health, log, replication, time }, this.gate)
     this.indexes = new IndexBuilder(node, { gate: this.gate, log, space })
     this.takeWaiting()
   }
 
   step(message: NodeMessage): void {
     const { node } = this
-    if (this.leases.hasSlept) return node.turn.become("Follower", { redelivers: true })
+    if (this.leases.time.hasSlept(node.now)) return node.turn.become("Follower", { redelivers: true })
     switch (message._tag) {
       case "Peer":
         if (mayListen(node, message.envelope)) this.receive(message.envelope)
@@ -133,7 +133,7 @@ export class Leader implements Leadership, RoleBehaviour {
       case "Close":
         node.closing = true
         // A target that was told to campaign must not fall behind this log. It has heard the time in heartbeats.
-        if (!this.transfer.isUnderWay) this.leases.close()
+        if (!this.transfer.isUnderWay) this.leases.time.close()
         return this.transfer.close(message.done, this.departures.isStaying)
       case "SnapshotBuilt":
       case "SnapshotRead":
@@ -154,7 +154,7 @@ export class Leader implements Leadership, RoleBehaviour {
 
   /** Ends a turn. Each step relies on the ones before it. */
   endTurn(): void {
-    const { changes, leases, log, node, reads, replication, transfer } = this
+    const { changes, leases, leases: { time }, log, node, reads, replication, transfer } = this
     const hasSteppedDown = node.turn.next !== null
     // Requests that an earlier leader sent back are now this leader's own.
     if (!hasSteppedDown) this.takeWaiting()
@@ -170,7 +170,7 @@ export class Leader implements Leadership, RoleBehaviour {
       if (changes.advance(this.mayChange)) this.resign()
       // Reads that arrived during the last round can begin the next one without waiting for another message.
       reads.confirm()
-      if (log.isSettled && !leases.holdsCalls) reads.begin()
+      if (log.isSettled && !time.holdsCalls) reads.begin()
       leases.confirm()
       // Keep-alives may have arrived in this turn, so only now is it clear what has ended.
       leases.decide(!transfer.isUnderWay)
@@ -185,7 +185,7 @@ export class Leader implements Leadership, RoleBehaviour {
       // The target must have received all entries before it is told to campaign.
       transfer.advance()
       // A transfer and a resignation both end the lease.
-      const mayHoldLease = log.isSettled && !leases.holdsCalls && !transfer.endsLease && node.turn.next === null
+      const mayHoldLease = log.isSettled && !time.holdsCalls && !transfer.endsLease && node.turn.next === null
       reads.extendLease(mayHoldLease, this.withholdsMs)
     }
     // The local disk writes new entries while they travel to the followers.
@@ -195,7 +195,7 @@ export class Leader implements Leadership, RoleBehaviour {
     node.apply()
     // Entries often need less memory than was set aside for them, and no further message may come.
     if (waitsForMemory && !log.memory.holdsWrites) node.turn.goOn()
-    leases.beginSoon()
+    if (node.turn.next === null) leases.beginSoon(!transfer.isUnderWay)
     if (node.turn.next === null && this.indexes.isDue) node.turn.goOn()
     // Callers may read the state at once, so they are answered when it is consistent.
     node.answerCallers()
@@ -250,7 +250,7 @@ export class Leader implements Leadership, RoleBehaviour {
         if (message.term !== node.term) return
         this.replication.reported(from, message)
         this.space.reported(from, message.space)
-        this.leases.downtime?.reported(from, message.wallMs)
+        this.leases.time.downtime?.reported(from, message.wallMs)
         if (message.level !== undefined) node.reportedLevels.set(from, message.level)
         takeClock(node, from, message)
         this.changes.promotion.reported(from, message)
@@ -265,7 +265,7 @@ export class Leader implements Leadership, RoleBehaviour {
         return answerInquiry(node, from, message)
       case "ReadIndexRequest":
         this.silence.noteCall(node.now)
-        return this.reads.ask(from, message, this.log.isSettled && !this.leases.holdsCalls)
+        return this.reads.ask(from, message, this.log.isSettled && !this.leases.time.holdsCalls)
       case "AdminRequest":
         return this.administer(peerRequest(node, envelope, message))
       case "ForwardReply":
@@ -358,8 +358,8 @@ export class Leader implements Leadership, RoleBehaviour {
 
   isConfirmedBy(witness: Witness | undefined, now: number): boolean {
     this.silence.noteCall(now)
-    const { leases, log, reads } = this
-    return log.isSettled && !leases.holdsCalls && !leases.hasSlept && reads.isConfirmedBy(witness, now)
+    const { leases: { time }, log, reads } = this
+    return log.isSettled && !time.holdsCalls && !time.hasSlept(now) && reads.isConfirmedBy(witness, now)
   }
 
   get leaseUntil(): number {

@@ -1,7 +1,7 @@
 /** The writes that reach a leader: each enters the log, waits in the order of its arrival, or is refused. */
 import { needsClock } from "../../store/Commands.ts"
 import type { CatchingUp } from "../catchup/CatchingUp.ts"
-import type { LeaseKeeper } from "../leases/LeaseKeeper.ts"
+import type { TimeKeeper } from "../leases/TimeKeeper.ts"
 import type { LeaderLog } from "../log/LeaderLog.ts"
 import type { Replication } from "../log/Replication.ts"
 import type { LeaderHealth } from "../roles/LeaderHealth.ts"
@@ -12,9 +12,9 @@ import type { WriteGate } from "./WriteGate.ts"
 interface LeaderParts {
   readonly catchingUp: Pick<CatchingUp, "spend">
   readonly health: Pick<LeaderHealth, "offer">
-  readonly leases: Pick<LeaseKeeper, "hasBegun" | "tellTime">
   readonly log: LeaderLog
   readonly replication: Pick<Replication, "awaited">
+  readonly time: Pick<TimeKeeper, "clearWay" | "knowsTime" | "tellTime">
 }
 
 export class Proposals {
@@ -39,14 +39,18 @@ export class Proposals {
   }
 
   propose(write: PendingWrite): void {
-    const { leader: { catchingUp, health, leases, log, replication }, node } = this
+    const { leader: { catchingUp, health, log, replication, time }, node } = this
     // The next sweep fails it, and nothing was written.
     if (write.deadline <= node.now) return
     // A write that would be refused waits for a successor with space, which need not wait for the next heartbeat.
     if (node.diskSpace.isFull) health.offer()
     const isTimed = needsClock(write.record)
-    if (this.mustWait(write, isTimed && !leases.hasBegun)) return node.writes.park(write)
-    if (isTimed) leases.tellTime(write.record)
+    if (this.mustWait(write, isTimed && !time.knowsTime)) return node.writes.park(write)
+    if (!time.clearWay(write)) {
+      this.hasUnjudged = true
+      return node.writes.park(write)
+    }
+    if (isTimed) time.tellTime(write.record)
     const answeredAt = log.answerEmptyClaim(write)
     if (answeredAt === null && !log.take(write)) return
     if (answeredAt === null) catchingUp.spend(write.record.length)

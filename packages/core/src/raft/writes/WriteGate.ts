@@ -6,7 +6,7 @@ import { Overloaded } from "../../DistKvError.ts"
 import type { OverloadReason } from "../../domain/overload/Reason.ts"
 import type { CatchingUp } from "../catchup/CatchingUp.ts"
 import type { DiskPacing } from "../disks/DiskPacing.ts"
-import type { LeaseKeeper } from "../leases/LeaseKeeper.ts"
+import type { TimeKeeper } from "../leases/TimeKeeper.ts"
 import type { LeaderLog } from "../log/LeaderLog.ts"
 import type { LeadershipTransfer } from "../membership/LeadershipTransfer.ts"
 import type { MembershipChanges } from "../membership/MembershipChanges.ts"
@@ -34,9 +34,9 @@ interface LeaderParts {
   readonly catchingUp: Pick<CatchingUp, "findWaitMs" | "slowdown">
   readonly changes: Pick<MembershipChanges, "isLeaving">
   readonly disks: Pick<DiskPacing, "holdsWrites" | "marginMs" | "waitsForFollowers">
-  readonly leases: Pick<LeaseKeeper, "holdsCalls">
   readonly log: Pick<LeaderLog, "intake" | "memory">
   readonly space: Pick<ClusterSpace, "holdsWrites">
+  readonly time: Pick<TimeKeeper, "holdsCalls">
   readonly transfer: Pick<LeadershipTransfer, "isUnderWay">
 }
 
@@ -53,12 +53,12 @@ const advise = (remedy: string): string => `; try again later, write less, or ${
 
 /** The causes that hold all writes. */
 const listCauses = (node: Node, leader: LeaderParts): ReadonlyArray<Cause> => {
-  const { catchingUp, changes, disks, leases, log, space, transfer } = leader
+  const { catchingUp, changes, disks, log, space, time, transfer } = leader
   return [
     // The successor will take them.
     { holds: () => transfer.isUnderWay || node.closing || changes.isLeaving },
     // These end with the next measurement of the disk, with the new leader's first commits, or with this turn.
-    { holds: () => space.holdsWrites || leases.holdsCalls || log.intake.isSpent },
+    { holds: () => space.holdsWrites || time.holdsCalls || log.intake.isSpent },
     // The leader raises the level once its first entry is committed.
     { holds: () => !node.floor.isReached },
     {

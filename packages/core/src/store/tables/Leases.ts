@@ -136,6 +136,9 @@ export class Leases implements RowTable {
   }
 }
 
+/** True for the rows of this table. */
+export const isOfLeaseTable = (row: Uint8Array): boolean => numberIn(row, 8) === block
+
 /** True for the row of the store's clock. */
 export const isOfClock = (row: Uint8Array): boolean => numberIn(row, 0) === 0 && numberIn(row, 8) === block
 

@@ -144,7 +144,7 @@ describe("the store's clock", () => {
     harness.set("a", { ttl: 100_000 })
     const times = harness.settle().pass(40_000).logged("AdvanceClock").map(({ ms }) => ms)
     const seconds = times.slice(1).map((ms, i) => Math.round((ms - times[i]!) / 1000))
-    assert.deepStrictEqual(seconds, [1, 1, 2, 5, 10, 10, 10])
+    assert.deepStrictEqual(seconds, [1, 1, 2, 4, 9, 10, 10])
   })
 
   it("is logged when the leader closes, if keys live by it", () => {

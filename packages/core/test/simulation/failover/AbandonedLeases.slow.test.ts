@@ -20,7 +20,7 @@ const start = (options: SimClusterOptions = {}): SimCluster => {
 /** Grants a lease whose promise and end the invariants check. */
 const grant = (cluster: SimCluster, id: number, ms = ttl): void => {
   const { leases } = cluster.view
-  leases.promises.set(id, { ttl: ms, sentAt: cluster.now, rate: 1 })
+  leases.promises.set(id, { ttl: ms, sentAt: cluster.now, rate: 1, answeredAt: cluster.now, elections: 0 })
   leases.askedUntil.set(id, cluster.now)
   cluster.call("n1", DistKv.use((kv) => kv.leases.grant({ id, ttl: ms })))
 }
@@ -28,7 +28,7 @@ const grant = (cluster: SimCluster, id: number, ms = ttl): void => {
 const keepAlive = (cluster: SimCluster, id: number): void => {
   const sentAt = cluster.now
   cluster.call(cluster.leader()!, DistKv.use((kv) => kv.leases.keepAlive(id)))
-  cluster.view.leases.promises.set(id, { ttl, sentAt, rate: 1 })
+  cluster.view.leases.promises.set(id, { ttl, sentAt, rate: 1, answeredAt: cluster.now, elections: 0 })
 }
 
 const hasEnded = ({ view }: SimCluster, id: number): boolean => view.leases.endedAt.has(id)

@@ -88,6 +88,11 @@ export const restoreCommand = Command.make("restore", {
     Flag.withDefault("127.0.0.1:12000")
   ),
   noTokens: toggle("no-tokens", "Leave out the access tokens of the backup", "reported"),
+  keepTtls: toggle(
+    "keep-ttls",
+    "Let keys keep the time that they had left, instead of counting the backup's age",
+    "none"
+  ),
   pauseQueues: toggle("pause-queues", "Pause all schedules and all queues with jobs, as for a drill", "none"),
   minRevision,
   at: orUndefined(valued("at", time, "With a URL, restore the state at this time (default: the latest)", "none")),

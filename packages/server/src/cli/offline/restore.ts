@@ -21,6 +21,7 @@ export interface RestoreFlags {
   readonly file: string
   readonly noTokens: boolean
   readonly pauseQueues?: boolean | undefined
+  readonly keepTtls?: boolean | undefined
   readonly minRevision?: number | undefined
   readonly json: boolean
 }
@@ -66,7 +67,7 @@ export const fillDirectory = Effect.fnUntraced(function*(
 
 /** Creates the node in a directory without data. If that fails, only keys are left, and `cleanUp` runs. */
 export const createFirstNode = Effect.fnUntraced(function*(
-  { dataDir, minRevision, nodeId: given, noTokens, pauseQueues, raft }: RestoreFlags,
+  { dataDir, keepTtls, minRevision, nodeId: given, noTokens, pauseQueues, raft }: RestoreFlags,
   next: Effect.Effect<Uint8Array | null, CommandFailed>,
   cleanUp: Effect.Effect<void> = Effect.void
 ) {
@@ -84,7 +85,7 @@ export const createFirstNode = Effect.fnUntraced(function*(
   yield* checkWithoutData(dataDir)
   const nodeId = given ?? (yield* Offline.drawNodeId)
   const first = { nodeId, address: raft as Address, raftPort: null }
-  const options = { dropTokens: noTokens, minRevision, pauseQueues }
+  const options = { dropTokens: noTokens, keepsTtls: keepTtls, minRevision, pauseQueues }
   const filled = yield* fillDirectory(made.directory, dataDir, first, next, options).pipe(
     Effect.onError(() => cleanUp),
     Effect.mapError(explain)
@@ -105,6 +106,14 @@ export const noteStartSteps = ({ dataDir, raft }: RestoreFlags, moreFlags = ""):
     { discard: true }
   )
 
+const describeAging = ({ endedKeys, timedKeys }: Offline.Aging, { keepTtls }: RestoreFlags): string => {
+  const keys = `${timedKeys} ${timedKeys === 1 ? "key" : "keys"} with a TTL`
+  return endedKeys !== null
+    ? `Of ${keys}, ${endedKeys} ended since the backup. For a rescue, --keep-ttls keeps them.`
+    : `${keepTtls === true ? "With --keep-ttls" : "The backup does not record its time, so"} its age is not counted ` +
+      `for ${keys}.`
+}
+
 /** `more` are further fields for `--json`. */
 export const printRestored = Effect.fnUntraced(function*(
   flags: RestoreFlags,
@@ -124,6 +133,7 @@ export const printRestored = Effect.fnUntraced(function*(
       nodeId,
       clusterId,
       keys,
+      ...(header.aging.timedKeys > 0 && header.aging),
       ...toRedisField(redis),
       revision: String(revision),
       ...listed,
@@ -132,6 +142,7 @@ export const printRestored = Effect.fnUntraced(function*(
     })
   }
   yield* printLine(`restored ${describeKeys(keys, redis)} as cluster ${clusterId}, revision ${revision}`)
+  if (header.aging.timedKeys > 0) yield* printLine(describeAging(header.aging, flags))
   if (pauseKeys.size > 0) yield* printLine(describeJobs(jobs, paused))
   if (tokens.length > 0) {
     const heading = flags.noTokens

@@ -44,16 +44,16 @@ export const findJobs: Effect.Effect<RestoredJobs, never, StateStore> = Effect.g
   }
 })
 
-/** Puts the pauses into the empty log of the only voter, which commits them before any other write. */
+/** Puts the pauses into the log of the only voter, which commits them before any other write. */
 export const pauseJobs = Effect.fnUntraced(function*(
   { pauseKeys }: RestoredJobs
 ): Effect.fn.Return<void, StorageFailed, LogStore> {
   const log = yield* LogStore
-  const { base: { index, term } } = yield* log.recover
+  const { base: { term }, last } = yield* log.recover
   const put = { _tag: "Put", value: new Uint8Array(), ifRevision: null, previous: false, leaseId: null } as const
   const entries = Array.from(
     pauseKeys,
-    (key, i) => stamp(encodeCommand({ ...put, key: key as Key }), term, index + 1 + i as LogIndex)
+    (key, i) => stamp(encodeCommand({ ...put, key: key as Key }), term, last + 1 + i as LogIndex)
   )
   if (entries.length > 0) yield* log.write({ hardState: null, entries })
 })

@@ -14,18 +14,14 @@ export const leaseTimes = (view: GlobalView): Invariant => {
   const loggedAt = new Map<string, number>()
   let seen = 0
 
-  const isEarly = (name: number | string, at: number): boolean => {
-    const promise = leases.promises.get(name)
-    return promise !== undefined && leases.isEarly(promise, at)
-  }
-
   const checkKeys = (revision: number, at: number): void => {
     const [before, after] = [model.moments[revision - 1]!, model.moments[revision]!]
     for (const [key, { value }] of before.entries) {
       if (after.entries.has(key)) continue
       coverage.happened("timed key ended")
-      if (isEarly(value, at)) {
-        const { sentAt, ttl } = leases.promises.get(value)!
+      const promise = leases.promises.get(value)
+      if (promise !== undefined && leases.isKeyEarly(promise, at)) {
+        const { sentAt, ttl } = promise
         view.violate("I39", `${key}=${value} of ${sentAt.toFixed(0)} for ${ttl} ms ended at ${at.toFixed(0)}`)
       }
     }
@@ -36,12 +32,16 @@ export const leaseTimes = (view: GlobalView): Invariant => {
     if (command._tag !== "EndLease" || !command.expired) return
     coverage.happened("lease ended")
     leases.endedAt.set(command.lease, at)
-    if (isEarly(command.lease, at)) view.violate("I39", `lease ${command.lease} ended early, at ${at.toFixed(0)}`)
+    const promise = leases.promises.get(command.lease)
+    if (promise === undefined || !leases.isEarly(promise, at)) return
+    view.violate("I39", `lease ${command.lease} ended early, at ${at.toFixed(0)}`)
   }
 
   return {
     id: "I39",
     title: "no lease or timed key ends early",
+    elected: () => void leases.elections++,
+    stepped: ({ id }) => leases.noteTurn(id),
     appended: (_node, _view, entries) => {
       for (const { index, kind, term } of entries) {
         const place = `${term}:${index}`

@@ -4,10 +4,10 @@
 import { makePrng, SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
-import { DistKv } from "../../src/DistKv.ts"
+import { DistKv } from "../../../src/DistKv.ts"
 
 const minute = 60_000
-const settings = { electionTimeout: 1000, heartbeat: 200, countDowntime: true }
+const settings = { electionTimeout: 1000, heartbeat: 200 }
 
 const start = (options: SimClusterOptions = {}): SimCluster => {
   const cluster = SimCluster.make({ settings, ...options })
@@ -29,7 +29,7 @@ const restartAfter = (cluster: SimCluster, ms: number, ids: ReadonlyArray<string
 const listKeys = (cluster: SimCluster, id = "n1"): ReadonlyArray<string> =>
   cluster.call(id, DistKv.use((kv) => kv.list({ timeout: minute }))).entries.map(({ key }) => key)
 
-describe("with countDowntime", () => {
+describe("by default", () => {
   it.each([1, 3])("the keys of %i nodes that ended meanwhile are gone before the first read or write", (nodes) => {
     const cluster = start({ nodes })
     setKeys(cluster, 10, 20, 30)

@@ -12,8 +12,6 @@ import type { Section } from "../Section.ts"
 
 const value = Buffer.alloc(100).toString("base64")
 const keysPerTxn = 128
-/** The store's clock runs this much slower than the leader's, so that no key expires early. */
-const allowance = 1.01
 const limitMs = 600_000
 
 const call = async (cluster: Servers, path: string, txn?: unknown): Promise<unknown> => {
@@ -28,7 +26,7 @@ const fill = async (cluster: Servers, keys: number, endAt?: number): Promise<num
   let next = 0
   const writer = async () => {
     while (next < keys) {
-      const ttl = endAt === undefined ? undefined : Math.ceil((endAt - performance.now()) / allowance)
+      const ttl = endAt === undefined ? undefined : Math.ceil(endAt - performance.now())
       if (ttl !== undefined && ttl < 1) throw new Error("ttl: the first keys expired before all were written")
       const length = Math.min(keysPerTxn, keys - next)
       const then = Array.from({ length }, () => ({ set: { key: formatKey(next++), value, ttl } }))

@@ -117,7 +117,9 @@ export const manyLook = (
     if (revision === null || (at === null && revision < machine.readableFrom)) {
       const ended = time.search()
       hidden = ended === null ? [] : keys.map((key) => ended.checkKey(key))
-      if (ended?.isClear === false && consistency !== "stale") return awaitDeletion(state, ended.keys)
+      if (ended !== null && !(consistency === "stale" ? ended.isComplete : ended.isClear)) {
+        return awaitDeletion(state, ended.keys)
+      }
       revision = machine.revision
       entries = []
       bytes = 0

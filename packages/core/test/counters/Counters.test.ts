@@ -28,18 +28,20 @@ const addAtOnce = (calls: ReadonlyArray<IncrementOptions>) =>
   )
 
 describe("a counter", () => {
-  // fails-with: window-ends-only-when-swept, increment-prolongs-its-window
+  // fails-with: increment-prolongs-its-window
   it("ends with the window of its first increment, also before it is swept", () => {
     const { add, cluster, kv, run } = start()
     let unswept = 0
     for (let i = 0; i < 4; i++) {
       assert.include(add({ window: 1000 }), { value: 1, endsInMs: 1000 })
-      if (run(kv.get("n")).version > 1) unswept++
+      assert.strictEqual(run(kv.get("n")).version, 1)
       cluster.run(900)
       const late = add({ by: -3, window: i % 2 === 0 ? "1h" : undefined })
       assert.strictEqual(late.value, -2)
       assert.isBelow(late.endsInMs!, 250)
       cluster.run(late.endsInMs! + 15)
+      const { revision } = run(kv.list({ consistency: "stale" }))
+      unswept += run(kv.list({ atRevision: revision })).entries.length
     }
     assert.isAbove(unswept, 0)
     assert.include(add(), { value: 1, endsInMs: null })

@@ -239,3 +239,15 @@ describe("other members", () => {
     assert.strictEqual(Machine.of(source).inner.leases.clock.ms, 5000)
   })
 })
+
+// fails-with: window-ends-only-when-swept
+it("an increment does not continue a counter whose window is over, if no entry has deleted it", () => {
+  const store = new Store()
+  const set = { _tag: "Set", key: "n" as Key, value: new Uint8Array(), previous: false, leaseId: null } as const
+  const whenHeld = [{ ...set, increment: { by: 1, window: 1000 } }]
+  for (const ms of [0, 5000]) {
+    store.advance(ms, 0)
+    store.apply({ _tag: "GuardedTxn", guards: [], whenHeld, otherwise: [] })
+  }
+  assert.strictEqual(new TextDecoder().decode(store.inner.get("n" as Key)!.value), "1")
+})

@@ -10,8 +10,6 @@ import { openStore, type Store, type Way } from "./Stores.ts"
 const patient = { timeout: "60s" } as const
 const longestRefusalMs = 300_000
 const writers = 8
-/** A TTL runs 1 % longer than it says. */
-const clockDrift = 1.01
 
 const stores = new Map<string, Store>()
 let store: Store
@@ -58,7 +56,7 @@ const commands = {
       return insist(() =>
         endsAt === undefined
           ? store.setMany(pairs, patient)
-          : store.setExpiring(pairs, Math.ceil((endsAt - nowMs()) / clockDrift), patient)
+          : store.setExpiring(pairs, Math.ceil(endsAt - nowMs()), patient)
       )
     })
   },

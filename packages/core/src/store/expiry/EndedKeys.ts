@@ -14,11 +14,15 @@ import type { Scan } from "../../ports/StateStore.ts"
 import { rangeOf } from "../commands/DeleteRange.ts"
 import type { IndexSource } from "../indexes/EntryPlan.ts"
 import { narrowed, toInterval } from "../keys/PageBounds.ts"
+import { turnWork } from "../keys/Work.ts"
 import type { KeyExpiry } from "./KeyExpiry.ts"
 
-type Source = Pick<IndexSource, "metadata" | "order" | "scan" | "tables"> & { readonly ends: KeyExpiry }
+type Source = Pick<IndexSource, "metadata" | "order" | "scan" | "tables"> & {
+  readonly ends: KeyExpiry
+  readonly diskWork: number
+}
 
-/** Up to this many overdue keys in the store are compared with a range, which is cheaper than scanning it. */
+/** Up to this many overdue keys in the store are compared with a call, which needs no reads of its keys. */
 const fewKeys = 256
 /** The most rows that one search scans. */
 const maxRows = 4 * maxTxnEntries
@@ -31,12 +35,14 @@ export class EndedKeys {
   private readonly source: Source
   private readonly ms: number
   private rows = 0
-  private due: ReadonlyArray<Key> | null = null
+  private readonly maxDiskWork: number
+  private due: ReadonlySet<Key> | null = null
 
   /** `ms` is a time of the store's clock. */
   constructor(source: Source, ms: number) {
     this.source = source
     this.ms = ms
+    this.maxDiskWork = source.diskWork + 2 * turnWork
   }
 
   /** True if the call surely meets no ended key. */
@@ -48,7 +54,7 @@ export class EndedKeys {
   checkEntry({ key, modRevision }: Pick<EntryMetadata, "key" | "modRevision">): boolean {
     if (key.startsWith(indexRoot)) {
       const record = this.findRecord(key)
-      if (record !== null) return this.checkKey(record)
+      if (record !== null) return this.checkRecord(record)
     }
     const time = this.source.ends.timeOf(key, modRevision)
     if (time === undefined || time.until > this.ms) return false
@@ -56,9 +62,10 @@ export class EndedKeys {
     return true
   }
 
+  /** The same for a key that may be absent. */
   checkKey(key: Key): boolean {
-    const entry = this.source.metadata(key)
-    return entry !== undefined && this.checkEntry(entry)
+    if (this.findFew()?.has(key) === false && !key.startsWith(indexRoot)) return false
+    return this.mayGoOn() && this.checkRecord(key)
   }
 
   /** Looks at a range, as far as one txn can read. Returns false if the range has more entries than that. */
@@ -66,16 +73,15 @@ export class EndedKeys {
     const { source } = this
     const interval = toInterval(scan)
     if (interval === null) return true
-    const due = this.due ??= source.ends.due(this.ms, fewKeys + 1)
-    if (due.length <= fewKeys && !interval.from.startsWith(indexRoot)) {
+    const due = this.findFew()
+    if (due !== null && !interval.from.startsWith(indexRoot)) {
       for (const key of due) if (isWithin(interval, key)) this.add(key)
       return true
     }
     let live = 0
     source.order(Number.POSITIVE_INFINITY)
     for (const entry of source.scan({ ...scan, keysOnly: true })) {
-      if (++this.rows > maxRows) this.isComplete = false
-      if (!this.isComplete || (!this.checkEntry(entry) && ++live > maxTxnEntries)) return false
+      if (!this.mayGoOn() || (!this.checkEntry(entry) && ++live > maxTxnEntries)) return false
     }
     return true
   }
@@ -120,6 +126,23 @@ export class EndedKeys {
       const prefix = entry === null ? null : findUniquePart(unique[i]!, entry)
       if (prefix !== null) this.checkRange({ prefix, from: null, to: null, reverse: false, keysOnly: true })
     })
+  }
+
+  private checkRecord(key: Key): boolean {
+    const entry = this.source.metadata(key)
+    return entry !== undefined && this.checkEntry(entry)
+  }
+
+  /** All overdue keys of the store; null if they are many. */
+  private findFew(): ReadonlySet<Key> | null {
+    const due = this.due ??= new Set(this.source.ends.due(this.ms, fewKeys + 1))
+    return due.size > fewKeys ? null : due
+  }
+
+  /** A search must not hold up the node. After a wait for the disk, the next one finds the same rows in the cache. */
+  private mayGoOn(): boolean {
+    if (++this.rows > maxRows || this.source.diskWork > this.maxDiskWork) this.isComplete = false
+    return this.isComplete
   }
 
   private findRecord(entry: Key): Key | null {

@@ -11,9 +11,10 @@ describe("a leader whose applying is slow", () => {
   // fails-with: takes-writes-without-end serves-what-it-has
   it("takes writes until so many wait to be applied, lets reads wait, and goes on when it has caught up", () => {
     const harness = new NodeHarness({ log: [1, 1, 1], term: 1, limits: { pendingWrites: 4 } })
+    harness.lead([2])
     // What was in the log before the start has to be read back, which takes its time.
     harness.node.log.evict(index(3), 0)
-    harness.lead([2]).deliver(accepted({ from: 2, term: 2, index: 4 }))
+    harness.deliver(accepted({ from: 2, term: 2, index: 4 }))
     assert.deepStrictEqual([harness.node.commit, harness.node.machine.applied], [index(4), index(0)])
     const reads = harness.read()
     const { round } = harness.take("AppendRequest").at(-1)!.message

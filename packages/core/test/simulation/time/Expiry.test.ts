@@ -126,13 +126,14 @@ it("a follower whose heartbeats were late learns the time with its read", () => 
 })
 
 it("after a downtime, calls wait only for the keys that they meet", () => {
-  const slow = { ...settings, checkpointBytes: 16_384 }
+  const slow = { ...settings, checkpointBytes: 2 ** 20 }
   const cluster = start({ nodes: 1, settings: slow })
   call(cluster, "n1", (kv) => Effect.andThen(setMass(kv, 5000, minute), setLooked(kv, 2 * minute)))
   cluster.run(15_000)
   cluster.crash("n1")
   cluster.run(hour)
-  cluster.node("n1").disk.stateDevice.faults.meanDelayMs = 2000
+  // Without checkpoints, only the first few thousand keys can be deleted.
+  cluster.node("n1").disk.stateDevice.hang()
   cluster.restart("n1")
   for (const name of ["stale get", "count", "lookup", "unique value", "create"]) {
     assert.isFalse(call(cluster, "n1", looks[name]!), name)

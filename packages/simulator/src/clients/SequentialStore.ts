@@ -128,7 +128,7 @@ export class SequentialStore {
       case "AdvanceClock": {
         this.clockMs = Math.max(this.clockMs, command.ms)
         const due = this.ends.filter(({ key, until }) =>
-          until !== null && until <= this.clockMs && command.keys?.includes(key) !== false
+          until !== null && until <= this.clockMs && command.keys?.some((named) => named === key) !== false
         )
         due.sort((a, b) => a.until! - b.until! || a.revision - b.revision)
         return this.end(due.slice(0, command.most))

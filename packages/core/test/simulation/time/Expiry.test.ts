@@ -3,7 +3,7 @@ import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Schema, Stream } from "effect"
 import { ownFeatures } from "../../../src/domain/Features.ts"
-import { Collection, DistKv, Guard, Op } from "../../../src/index.ts"
+import { type AtRevision, Collection, DistKv, Guard, Op, type ReadOptions } from "../../../src/index.ts"
 
 type Kv = DistKv["Service"]
 
@@ -27,8 +27,8 @@ const call = <A, E>(cluster: SimCluster, id: string, use: (kv: Kv) => Effect.Eff
 
 const findFollower = (cluster: SimCluster): string => cluster.ids.find((id) => id !== cluster.leader())!
 
-const has = (kv: Kv, key: string, options = {}): Effect.Effect<boolean, unknown> =>
-  Effect.catchTag(Effect.as(kv.get(key, options), true), "KeyNotFound", () => Effect.succeed(false))
+const has = (kv: Kv, key: string, options: ReadOptions & AtRevision = {}): Effect.Effect<boolean, unknown> =>
+  kv.get(key, options).pipe(Effect.as(true), Effect.catchTag("KeyNotFound", () => Effect.succeed(false)))
 
 const isStored = (cluster: SimCluster, id: string, key: string): boolean =>
   call(

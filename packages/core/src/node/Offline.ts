@@ -311,7 +311,7 @@ export const beginFrom = Effect.fnUntraced(function*<E, R>(
   for (const chunk of rest) yield* incoming.append(chunk)
   const { last, revision } = yield* incoming.prepare
   yield* incoming.install
-  const { commands, ...aging } = yield* countAge(renewal.leases, last.term, keepsTtls)
+  const { commands, ...aging } = yield* countAge(renewal.leases, last.term, keepsTtls ? null : beginning.nowMs)
   const entries = commands.map((command, i) => stamp(encodeCommand(command), last.term, last.index + 1 + i as LogIndex))
   yield* logStore.write({ hardState: { term: last.term, votedFor: null }, reset: last, entries })
   if (chooseStart(header, beginning).isClockBehind) {

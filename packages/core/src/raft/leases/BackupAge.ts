@@ -2,7 +2,7 @@
  * Counts the age of a restored state against its times to live, as downtime. A state has its wall time in the leader's
  * note (`Downtime.ts`).
  */
-import { Clock, Effect } from "effect"
+import { Effect } from "effect"
 import { StorageFailed } from "../../DistKvError.ts"
 import type { Command } from "../../domain/Command.ts"
 import type { Term } from "../../domain/Position.ts"
@@ -33,15 +33,15 @@ const countKeys = (rows: Iterable<Uint8Array>, ms: number | null): Aging => {
 
 /**
  * `old` are the leases of the snapshot that the state store was just filled from. The commands begin the new cluster's
- * log. They keep the note, so that the time until its first start counts too.
+ * log. They keep the note, so that the time until its first start counts too. Without `wallMs`, nothing counts.
  */
 export const countAge = Effect.fnUntraced(function*(
   old: Leases,
   term: Term,
-  keepsTtls: boolean
+  wallMs: number | null
 ): Effect.fn.Return<Aging & { readonly commands: ReadonlyArray<Command> }, StorageFailed, StateStore> {
   const state = yield* StateStore
-  const ms = keepsTtls ? null : toStoreTime(old, yield* Clock.currentTimeMillis)
+  const ms = wallMs === null ? null : toStoreTime(old, wallMs)
   const aging = yield* Effect.try({
     try: () => countKeys(state.sessionsUnsafe(), ms),
     catch: (cause) => new StorageFailed({ message: "the restored state cannot be read", cause })

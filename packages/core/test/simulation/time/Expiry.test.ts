@@ -113,14 +113,20 @@ it("a key of an hour lives for an hour, and no longer", () => {
 it("a follower whose heartbeats were late learns the time with its read", () => {
   const cluster = start()
   const [leader, follower] = [cluster.leader()!, findFollower(cluster)]
+  // By then, the clock is logged so rarely that the read needs no new entry, which would bring the time too.
+  call(cluster, follower, (kv) => kv.set("long", "", { ttl: hour }))
+  cluster.run(minute)
   call(cluster, follower, (kv) => kv.set("k", "", { ttl: 2200 }))
   const { term } = cluster.view.node(leader).last!
-  const { expiresInMs } = call(cluster, leader, (kv) => kv.get("k"))
-  cluster.run(900)
-  // The heartbeats wait in its socket, and the last one is stale when it is read.
+  // One heartbeat waits in its socket, and no other reaches it until it has the answer for its read.
   cluster.pause(follower)
-  cluster.run(expiresInMs! - 900 + grainMs + 5)
+  cluster.run(1100)
+  const until = cluster.now + 1300
+  cluster.network.filter = ({ message, to }) =>
+    to === follower && message._tag === "AppendRequest" && cluster.now < until ? "drop" : "deliver"
+  cluster.run(1100 + grainMs + 5)
   cluster.resume(follower)
+  cluster.run(1)
   assert.isFalse(call(cluster, follower, (kv) => has(kv, "k")))
   assert.strictEqual(cluster.view.node(leader).last!.term, term)
 })

@@ -86,6 +86,7 @@ export const restoreCommand = Command.make("restore", {
     Flag.withDefault("127.0.0.1:12000")
   ),
   noTokens: toggle("no-tokens", "Leave out the access tokens of the backup"),
+  keepTtls: toggle("keep-ttls", "Let keys keep the time that they had left, instead of counting the backup's age"),
   pauseQueues: toggle("pause-queues", "Pause all schedules and all queues with jobs, as for a drill"),
   minRevision,
   at: orUndefined(valued("at", time, "With a URL, restore the state at this time (default: the latest)")),

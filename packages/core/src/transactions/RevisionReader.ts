@@ -96,7 +96,31 @@ export class RevisionReader {
     )
   }
 
-  private read<A extends ReadInfo>(
+  /**
+   * A read at a revision shows keys whose time had passed, and a run that writes nothing has no commit to notice that.
+   * A read of the present has them deleted. If one is gone then, the run begins again.
+   */
+  private refuseEnded(entries: ReadonlyArray<Entry | null>): Effect.Effect<void, ReadError | Compacted> {
+    const doubtful = entries.filter((entry) => entry?.ttl !== undefined && (entry.expiresInMs ?? 0) === 0)
+    if (doubtful.length === 0) return Effect.void
+    const keys = doubtful.slice(0, maxWideTxnOperations).map((entry) => entry!.key)
+    return Effect.flatMap(
+      this.send(({ timeout }) => this.kv.getMany(keys, { timeout })),
+      ({ entries: present, revision }) =>
+        present.some((entry, i) => entry?.createRevision !== doubtful[i]!.createRevision)
+          ? this.startOver(revision)
+          : this.refuseEnded(doubtful.slice(keys.length))
+    )
+  }
+
+  private read<A extends ReadInfo & { readonly entries: ReadonlyArray<Entry | null> }>(
+    call: (options: AtRevision & CallOptions) => Effect.Effect<A, ReadError | Compacted>
+  ): Effect.Effect<A, ReadError | Compacted> {
+    const isFirst = this.revision === undefined
+    return isFirst ? this.send(call) : Effect.tap(this.send(call), ({ entries }) => this.refuseEnded(entries))
+  }
+
+  private send<A extends ReadInfo>(
     call: (options: AtRevision & CallOptions) => Effect.Effect<A, ReadError | Compacted>
   ): Effect.Effect<A, ReadError | Compacted> {
     const { deadline } = this

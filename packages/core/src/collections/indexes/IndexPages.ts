@@ -11,6 +11,7 @@ import { describeIndex, type IndexSpec } from "../../domain/indexes/Definition.t
 import { decodeExactly, findRecordStart } from "../../domain/indexes/IndexKeys.ts"
 import { findReadyId, toCopyKey, toEntryBase } from "../../domain/indexes/Layout.ts"
 import type { Revision } from "../../domain/Position.ts"
+import { maxListed } from "../../domain/Txn.ts"
 import { readRest } from "../../requests/lists/WholeList.ts"
 import { type EntryRange, type IndexQuery, maxPage, toCursor, toEntryRange } from "./IndexQuery.ts"
 
@@ -79,7 +80,10 @@ export const readPage = Effect.fnUntraced(function*(
   return { ...page, entries, positions, more, ...more && { next: toCursor(spec, positions.at(-1)!) } }
 })
 
-/** Follows the pages of a query for all records. `read` gets the revision of the first page for the others. */
+/**
+ * Follows the pages of a query for all records. `read` gets the revision of the first page for the others. The first
+ * asks for all entries, because only a read of the present has ended records deleted.
+ */
 export const readAllPages = (
   query: IndexQuery,
   read: (query: IndexQuery, atRevision?: Revision) => Read<RecordPage>
@@ -87,18 +91,16 @@ export const readAllPages = (
   if (query.limit !== Infinity) return read(query)
   const readNext = ({ positions, revision }: RecordPage): Read<RecordPage> =>
     read({ ...query, after: positions.at(-1)!, limit: maxPage }, revision)
-  return Effect.flatMap(
-    read({ ...query, limit: maxPage }),
-    ({ next: _, ...first }) =>
-      !first.more ?
-        Effect.succeed(first) :
-        Effect.map(readRest<RecordPage, ReadError | Compacted>(first, readNext), (pages) => ({
-          ...first,
-          entries: pages.flatMap(({ entries }) => entries),
-          positions: pages.flatMap(({ positions }) => positions),
-          more: false
-        }))
-  )
+  return Effect.flatMap(read({ ...query, limit: maxListed }), (first) => {
+    if (!first.more) return Effect.succeed(first)
+    const { next: _, ...rest } = first
+    return Effect.map(readRest(first, readNext), (pages) => ({
+      ...rest,
+      entries: pages.flatMap(({ entries }) => entries),
+      positions: pages.flatMap(({ positions }) => positions),
+      more: false
+    }))
+  })
 }
 
 /** Fails if the page of a `get` has several records. */

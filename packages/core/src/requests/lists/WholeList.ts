@@ -71,6 +71,12 @@ const timeLeft = (deadline: number): Effect.Effect<number, DeadlineExceeded> =>
       ? Effect.succeed(Math.max(1, Math.floor(deadline - at)))
       : new DeadlineExceeded({ message: "until its timeout, the list could not read its range at one revision" }))
 
+/** The later pages are read at a revision, which shows the keys whose time has passed. */
+const hideEnded = (page: ListResult): ListResult => ({
+  ...page,
+  entries: page.entries.filter(({ expiresInMs }) => expiresInMs !== 0)
+})
+
 export const withWholeLists = (list: List): DistKv["Service"]["list"] =>
   ((options: ListOptions & AtRevision = {}) => {
     if (!asksForAll(options)) return list(options)
@@ -81,6 +87,7 @@ export const withWholeLists = (list: List): DistKv["Service"]["list"] =>
         Effect.flatMap((timeout) => list({ ...options, limit: maxListed, timeout })),
         Effect.flatMap((page) => completePage(page, listAt(list, options, page.revision, start + total)))
       )
-      return retryCompacted(read, options)
+      const isStale = options.consistency === "stale" && options.atRevision === undefined
+      return retryCompacted(isStale ? Effect.map(read, hideEnded) : read, options)
     })
   }) as DistKv["Service"]["list"]

@@ -3,7 +3,7 @@ import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Option, Schema, Stream } from "effect"
 import { ownFeatures } from "../../../src/domain/Features.ts"
-import { type AtRevision, Collection, DistKv, Guard, Op, type ReadOptions } from "../../../src/index.ts"
+import { type AtRevision, Collection, DistKv, Guard, Op, type ReadOptions, Transaction } from "../../../src/index.ts"
 
 type Kv = DistKv["Service"]
 
@@ -69,6 +69,11 @@ const looks: Readonly<Record<string, (kv: Kv) => Effect.Effect<boolean, unknown,
   "new time": (kv) => Effect.isSuccess(kv.set("k/2", "", { keepValue: true, ttl: hour })),
   "delete": (kv) => Effect.map(kv.delete("k/2"), ({ deleted }) => Boolean(deleted)),
   "deleteRange": (kv) => Effect.map(kv.deleteRange(range), ({ deleted }) => deleted !== 3),
+  "second read of a transaction": () =>
+    Effect.map(
+      Transaction.run((tx) => Effect.andThen(tx.get("a"), Effect.suspend(() => tx.get("k/2")))),
+      Option.isSome
+    ),
   "lookup": () => Effect.flatMap(users, ({ index }) => Effect.map(index.mail.get(["a@b"]), Option.isSome)),
   "unique value": () => Effect.flatMap(users, (all) => Effect.isFailure(all.set("bob", { mail: "a@b" })))
 }

@@ -94,6 +94,8 @@ const config: Layer.Layer<DistKv, StartError | Config.ConfigError, Transport | L
 /** A cluster of one node that keeps all data in memory, for tests and first steps. It follows a `TestClock`. */
 const memory: Layer.Layer<DistKv, StartError> = fromSettings({
   start: "bootstrap",
+  // It has no downtime, and a test's faked `Date` must not look like a suspend.
+  countDowntime: false,
   electionTimeout: Duration.millis(150),
   heartbeat: Duration.millis(30),
   limits: { historyRevisions: 100_000 }

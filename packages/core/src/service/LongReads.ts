@@ -20,7 +20,7 @@ import type { Counting } from "../store/keys/RecentCounts.ts"
 import type { Look } from "./Calls.ts"
 import { awaitDeletion } from "./expiry/Deletions.ts"
 import { ReadTime } from "./expiry/ReadTime.ts"
-import { PresentPage } from "./Pages.ts"
+import { countShown, PresentPage } from "./Pages.ts"
 import { type ReadableNode, withTime } from "./TimeLeft.ts"
 
 /** The most bytes of the values that `getMany` returns. */
@@ -117,9 +117,8 @@ export const manyLook = (
     if (revision === null || (at === null && revision < machine.readableFrom)) {
       const ended = time.search()
       hidden = ended === null ? [] : keys.map((key) => ended.checkKey(key))
-      if (ended !== null && !(consistency === "stale" ? ended.isComplete : ended.isClear)) {
-        return awaitDeletion(state, ended.keys)
-      }
+      if (ended?.isClear === false && consistency !== "stale") return awaitDeletion(state, ended.keys)
+      if (ended?.isComplete === false) return null
       revision = machine.revision
       entries = []
       bytes = 0
@@ -164,8 +163,11 @@ export const pageLook = (
   let result: ListResult | null = null
   let counting: Counting | null = null
   let hidden = 0
+  let isCountOfPresent = false
   return measured(state, (consistency) => {
-    if (at === null && result !== null && result.revision < machine.readableFrom) {
+    if (
+      at === null && result !== null && result.revision < (isCountOfPresent ? machine.revision : machine.readableFrom)
+    ) {
       result = null
       counting = null
     }
@@ -179,7 +181,9 @@ export const pageLook = (
         const ended = page.count && (page.after !== null || found.more) ? present.time.search() : null
         const isKnown = ended === null || (ended.checkRange(page.scan) && ended.isComplete)
         hidden = ended?.keys.size ?? 0
-        if (!isKnown || (hidden > 0 && consistency !== "stale")) return awaitDeletion(state, ended!.keys)
+        if ((!isKnown || hidden > 0) && consistency !== "stale") return awaitDeletion(state, ended!.keys)
+        isCountOfPresent = !isKnown
+        if (isCountOfPresent) counting = countShown(node, page)
         result = found
       } else {
         read ??= new PageAt(state, page, at)

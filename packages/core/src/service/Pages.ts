@@ -6,6 +6,8 @@ import { Exit } from "effect"
 import type { Consistency, ListResult } from "../DistKv.ts"
 import { utf8Length } from "../domain/Bytes.ts"
 import type { Entry } from "../domain/Entry.ts"
+import type { Revision } from "../domain/Position.ts"
+import { maxListed } from "../domain/Txn.ts"
 import { owned } from "../requests/Answers.ts"
 import type { Page } from "../requests/Page.ts"
 import { narrowed, pageBytes } from "../store/keys/PageBounds.ts"
@@ -25,12 +27,22 @@ interface Rest extends Pick<Page, "after" | "limit"> {
   readonly bytes: number
 }
 
+/** What a stale read had found when it had passed over as many ended keys as one turn allows. */
+interface Paused {
+  readonly revision: Revision
+  readonly after: string
+  readonly entries: Array<Entry>
+  readonly bytes: number
+}
+
 export class PresentPage {
   readonly time: ReadTime
   private readonly node: ReadableNode
   private readonly page: Page
   /** The part that is still to be read into the cache; null unless that has begun. */
   private uncached: Rest | null = null
+  private paused: Paused | null = null
+  private isCached = false
 
   constructor(node: ReadableNode, page: Page) {
     this.node = node
@@ -42,9 +54,13 @@ export class PresentPage {
   read(consistency: Consistency): ListResult | null {
     const { page: { after, limit }, uncached } = this
     const whole = { after, limit, bytes: pageBytes }
-    const found = this.readPart(uncached ?? whole, consistency, maxDiskWork)
-    // The last pass never pauses, or a cache that is smaller than the page would keep it from ever ending.
-    return found === null || uncached === null ? found : this.readPart(whole, consistency, Number.POSITIVE_INFINITY)
+    if (!this.isCached) {
+      const found = this.readPart(uncached ?? whole, consistency, maxDiskWork)
+      if (found === null || uncached === null) return found
+      this.isCached = true
+    }
+    // The last pass never waits for the cache, or one that is smaller than the page would keep it from ever ending.
+    return this.readPart(whole, consistency, Number.POSITIVE_INFINITY)
   }
 
   /** Returns null, and notes what is left, once it has waited `diskWork` for the disk. */
@@ -53,19 +69,21 @@ export class PresentPage {
     const { machine, reads } = node.state
     const isTimed = machine.ends.timedCount > 0
     const ended = this.time.search()
-    const entries: Array<Entry> = []
-    let bytes = 0
+    const resumed = this.paused?.revision === machine.revision ? this.paused : null
+    const { after, entries = [] }: Pick<Rest, "after"> & Partial<Pick<Paused, "entries">> = resumed ?? part
+    let bytes = resumed?.bytes ?? 0
+    this.paused = null
     let more = false
     let uncached: Rest | null = null
     const { work } = machine
     const pauseAt = machine.diskWork + diskWork
     machine.order(Number.POSITIVE_INFINITY)
-    for (const entry of machine.scan(narrowed({ after: part.after, scan }))) {
-      if (entry.key === part.after) continue
+    for (const entry of machine.scan(narrowed({ after, scan }))) {
+      if (entry.key === after) continue
       if (ended?.checkEntry(entry) === true) {
-        more = !ended.isComplete
-        if (more) break
-        continue
+        if (ended.isComplete) continue
+        if (consistency === "stale") this.paused = { revision: machine.revision, after: entry.key, entries, bytes }
+        break
       }
       const weight = utf8Length(entry.key) + entry.value.length
       if (entries.length === part.limit || (entries.length > 0 && bytes + weight > part.bytes)) {
@@ -79,14 +97,27 @@ export class PresentPage {
       break
     }
     reads.looked(Math.max(bytes + rowWeight * (entries.length + (ended?.keys.size ?? 0)), machine.work - work))
+    if (this.paused !== null) return null
     this.uncached = uncached
     // Its size has ended this page, so the caller may read the rest at this revision, which does not change.
     if (more && entries.length < part.limit && consistency !== "stale") ended?.checkRange(narrowed(this.page))
-    // A page that has more to come must have an entry to go on from.
-    if (ended?.isClear === false && (consistency !== "stale" || (more && entries.length === 0))) {
-      return awaitDeletion(node.state, ended.keys)
-    }
+    if (ended?.isClear === false && consistency !== "stale") return awaitDeletion(node.state, ended.keys)
     return uncached === null ? { entries, more, revision: machine.revision, consistency } : null
+  }
+}
+
+/** Counts a range by reading its keys, for a stale read among many ended ones. The state must not change meanwhile. */
+export const countShown = (node: ReadableNode, { scan }: Page): () => number | null => {
+  const readAfter = (after: string | null): PresentPage =>
+    new PresentPage(node, { scan: { ...scan, keysOnly: true }, after, limit: maxListed, count: false })
+  let [present, count] = [readAfter(null), 0]
+  return () => {
+    const page = present.read("stale")
+    if (page === null) return null
+    count += page.entries.length
+    if (!page.more) return count
+    present = readAfter(page.entries.at(-1)!.key)
+    return null
   }
 }
 

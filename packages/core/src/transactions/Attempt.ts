@@ -24,6 +24,7 @@ import { owned } from "../requests/Values.ts"
 import { checkIfRevision, checkValue } from "../requests/WriteChecks.ts"
 import { type DeleteOp, Guard, type SetOp } from "../Txn.ts"
 import type { Deadline } from "./Deadline.ts"
+import type { EndedReads } from "./EndedReads.ts"
 import { findAsked, listWithWrites } from "./Listing.ts"
 import { ReadSet } from "./ReadSet.ts"
 import { RevisionReader, type Store } from "./RevisionReader.ts"
@@ -69,9 +70,9 @@ export class Attempt {
   lateWrite: string | null = null
   private readonly written = new SortedKeys<string>()
 
-  constructor(kv: Store, deadline: Deadline) {
+  constructor(kv: Store, deadline: Deadline, ended: EndedReads) {
     this.deadline = deadline
-    this.reader = new RevisionReader(kv, deadline, this.reads)
+    this.reader = new RevisionReader(kv, deadline, this.reads, ended)
   }
 
   /** Fails if the function has left a write behind, since the commit would lack that or those that follow it. */

@@ -15,6 +15,7 @@ import { writeOptions } from "../requests/WriteChecks.ts"
 import { Attempt } from "./Attempt.ts"
 import { checkOwnGuards, prepareCommit, sendCommit } from "./Commit.ts"
 import { Deadline } from "./Deadline.ts"
+import { EndedReads } from "./EndedReads.ts"
 import type { Store } from "./RevisionReader.ts"
 import { repeatIfShed } from "./ShedCalls.ts"
 import type { TransactionError } from "./TransactionCalls.ts"
@@ -43,9 +44,10 @@ const repeat = Effect.fnUntraced(function*<A, E, R>(
   deadline: Deadline,
   turn: Turn
 ): Effect.fn.Return<A, E | TransactionError, R> {
+  const ended = new EndedReads(kv, deadline)
   for (let runs = 1;; runs++) {
     if (deadline.left() <= 0) return yield* late(runs, turn)
-    const attempt = new Attempt(kv, deadline)
+    const attempt = new Attempt(kv, deadline, ended)
     const exit = yield* turn.run(Effect.suspend(() => body(attempt))).pipe(
       Effect.timeoutOrElse({ duration: deadline.timeout() + graceMs, orElse: () => Effect.fail(late(runs, turn)) }),
       Effect.ensuring(Effect.sync(() => void (attempt.isOver = true))),

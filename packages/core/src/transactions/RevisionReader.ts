@@ -7,6 +7,7 @@ import type { Entry } from "../domain/Entry.ts"
 import type { Revision } from "../domain/Position.ts"
 import { outsideOfRun } from "../requests/slips/FiberCalls.ts"
 import type { Deadline } from "./Deadline.ts"
+import type { EndedReads } from "./EndedReads.ts"
 import type { ReadSet } from "./ReadSet.ts"
 import { repeatIfShed } from "./ShedCalls.ts"
 
@@ -18,6 +19,7 @@ export class RevisionReader {
   isCompacted = false
   private readonly kv: Store
   private readonly deadline: Deadline
+  private readonly ended: EndedReads
   private readonly found: ReadSet["entries"]
   /** The keys for the next `getMany`. */
   private readonly wanted = new Set<string>()
@@ -26,7 +28,8 @@ export class RevisionReader {
   private wideRead: Latch.Latch | null = null
   private readonly oneAtATime = Semaphore.makeUnsafe(1)
 
-  constructor(kv: Store, deadline: Deadline, reads: ReadSet) {
+  constructor(kv: Store, deadline: Deadline, reads: ReadSet, ended: EndedReads) {
+    this.ended = ended
     this.kv = kv
     this.deadline = deadline
     this.found = reads.entries
@@ -47,7 +50,7 @@ export class RevisionReader {
   }
 
   list(options: ListOptions): Effect.Effect<ListResult, ReadError | Compacted> {
-    const page = Effect.suspend(() => this.read((at) => this.kv.list({ ...options, ...at })))
+    const page = Effect.suspend(() => this.read((at) => this.kv.list({ ...options, ...at }), options))
     return this.revision === undefined ? this.oneAtATime.withPermit(page) : page
   }
 
@@ -96,28 +99,19 @@ export class RevisionReader {
     )
   }
 
-  /**
-   * A read at a revision shows keys whose time had passed, and a run that writes nothing has no commit to notice that.
-   * A read of the present has them deleted. If one is gone then, the run begins again.
-   */
-  private refuseEnded(entries: ReadonlyArray<Entry | null>): Effect.Effect<void, ReadError | Compacted> {
-    const doubtful = entries.filter((entry) => entry?.ttl !== undefined && (entry.expiresInMs ?? 0) === 0)
-    if (doubtful.length === 0) return Effect.void
-    const keys = doubtful.slice(0, maxWideTxnOperations).map((entry) => entry!.key)
-    return Effect.flatMap(
-      this.send(({ timeout }) => this.kv.getMany(keys, { timeout })),
-      ({ entries: present, revision }) =>
-        present.some((entry, i) => entry?.createRevision !== doubtful[i]!.createRevision)
-          ? this.startOver(revision)
-          : this.refuseEnded(doubtful.slice(keys.length))
-    )
-  }
-
   private read<A extends ReadInfo & { readonly entries: ReadonlyArray<Entry | null> }>(
-    call: (options: AtRevision & CallOptions) => Effect.Effect<A, ReadError | Compacted>
+    call: (options: AtRevision & CallOptions) => Effect.Effect<A, ReadError | Compacted>,
+    range?: ListOptions
   ): Effect.Effect<A, ReadError | Compacted> {
-    const isFirst = this.revision === undefined
-    return isFirst ? this.send(call) : Effect.tap(this.send(call), ({ entries }) => this.refuseEnded(entries))
+    if (this.revision === undefined) return this.send(call)
+    return Effect.tap(
+      this.send(call),
+      ({ entries }) =>
+        Effect.flatMapEager(
+          this.ended.check(entries, range),
+          (from) => from === undefined ? Effect.void : this.startOver(from)
+        )
+    )
   }
 
   private send<A extends ReadInfo>(

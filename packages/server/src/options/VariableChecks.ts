@@ -65,10 +65,11 @@ type IsInCode = (row: SettingRow) => boolean
 
 const judgeUnknown = (name: string, value: string, isInCode: IsInCode): Finding | undefined => {
   if (otherVariables.has(name) || isServiceLink(name, value)) return undefined
-  const nearest = findNearestName(name, rowsByVariable.keys())
+  const nearest = findNearestName(name, [...rowsByVariable.keys(), ...connectionVariables])
+  const row = rowsByVariable.get(nearest)
   return {
     message: `${name} has no effect, because a node has no such setting. The nearest name is ${nearest}`,
-    isRefused: value !== "" && isClose(name, nearest) && !isInCode(rowsByVariable.get(nearest)!)
+    isRefused: value !== "" && isClose(name, nearest) && row !== undefined && !isInCode(row)
   }
 }
 

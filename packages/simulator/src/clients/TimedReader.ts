@@ -17,10 +17,9 @@ const drawCall = ({ kv, random }: LeaseClientParts): Effect.Effect<Seen, unknown
     () => Effect.map(kv.get(key, options), (entry) => [entry]),
     () => Effect.map(kv.getMany(timedKeys, options), ({ entries }) => entries),
     () => Effect.map(kv.list({ prefix, ...options }), ({ entries }) => entries),
-    () => Effect.map(kv.txn({ then: [listing] }, options), ({ responses }) => responses[0]!.entries),
+    () => Effect.map(kv.txn({ then: [listing] }, options), ({ responses }) => responses[0].entries),
     // The delete makes it a write.
-    () =>
-      Effect.map(kv.txn({ then: [listing, Op.delete("l/none")] }, options), ({ responses }) => responses[0]!.entries)
+    () => Effect.map(kv.txn({ then: [listing, Op.delete("l/none")] }, options), ({ responses }) => responses[0].entries)
   ])()
 }
 

@@ -67,7 +67,7 @@ const looks: Readonly<Record<string, (kv: Kv) => Effect.Effect<boolean, unknown,
     Effect.map(kv.txn({ if: [Guard.version("k/2", ">", 0)], then: [Op.set("b", "")] }), ({ succeeded }) => succeeded),
   "create": (kv) => Effect.isFailure(kv.set("k/2", "", { ifRevision: 0 })),
   "new time": (kv) => Effect.isSuccess(kv.set("k/2", "", { keepValue: true, ttl: hour })),
-  "delete": (kv) => Effect.map(kv.delete("k/2"), ({ deleted }) => Boolean(deleted)),
+  "delete": (kv) => Effect.map(kv.delete("k/2"), ({ deleted }) => deleted),
   "deleteRange": (kv) => Effect.map(kv.deleteRange(range), ({ deleted }) => deleted !== 3),
   "second read of a transaction": () =>
     Effect.map(
@@ -104,6 +104,43 @@ describe.each([5, 6])("at level %i, a key that has just ended", (level) => {
     assert.isTrue(isStored(cluster, follower, "k/2"), "no heartbeat has deleted it yet")
     assert.isFalse(call(cluster, follower, looks[name]!))
   })
+})
+
+it("without a quorum, stale reads hide any number of ended keys", () => {
+  const cluster = start()
+  const follower = findFollower(cluster)
+  call(
+    cluster,
+    follower,
+    (kv) => Effect.andThen(setMass(kv, 3500, minute), kv.setMany([["m/0", ""], ["m/2/x", ""], ["m/x", ""]]))
+  )
+  for (const id of cluster.ids) if (id !== follower) cluster.crash(id)
+  cluster.run(2 * minute)
+  const mass = { prefix: "m/", ...stale }
+  const { entries } = call(cluster, follower, (kv) => kv.list(mass))
+  assert.deepStrictEqual(entries.map(({ key }) => key), ["m/0", "m/2/x", "m/x"])
+  assert.include(call(cluster, follower, (kv) => kv.list({ ...mass, limit: 1, count: true })), { count: 3, more: true })
+  assert.strictEqual(call(cluster, follower, (kv) => Stream.runCount(kv.entries(mass))), 3)
+})
+
+it.each(["end", "are deleted"])("a transaction that only reads ends although keys %s during each run", (fate) => {
+  const cluster = start({ nodes: 1 })
+  const keys = Array.from({ length: 100 }, (_, i) => `s/${i}`)
+  const set = (kv: Kv) =>
+    Effect.forEach(keys, (key, i) => kv.set(key, "", { ttl: fate === "end" ? 500 + 100 * i : hour }))
+  call(cluster, "n1", set)
+  let runs = 0
+  const report = (kv: Kv) =>
+    Transaction.run(Effect.fnUntraced(function*(tx) {
+      yield* tx.get("a")
+      yield* Effect.sleep(700)
+      if (fate !== "end") yield* Transaction.outside(kv.delete(keys[runs]!))
+      runs++
+      if (fate === "end") yield* tx.list({ prefix: "s/" })
+      else yield* Effect.forEach(keys, tx.get)
+    }))
+  call(cluster, "n1", report)
+  assert.strictEqual(runs, 2)
 })
 
 it("a key of an hour lives for an hour, and no longer", () => {

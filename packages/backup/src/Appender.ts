@@ -1,14 +1,15 @@
 /**
  * Continues the chain from a node's log, one record at a time.
  *
- * Invariants: only committed entries are appended, without a gap, and only to a chain that this cluster owns and whose
- * last entry is in this log. A writer of an earlier term appends nothing after one of a later term, and only the sole
- * voter appends after a seal.
+ * Invariants: only entries that no leader can replace are appended, without a gap, and only to a chain that this
+ * cluster owns and whose last entry is in this log. A writer of an earlier term appends nothing after one of a later
+ * term, and only the sole voter appends after a seal.
  */
 import type { LogStore, StorageFailed } from "@distkv/core"
 import { type BucketFailed, checksumOf, type Permit, type RaftNode } from "@distkv/core/internal/backup"
 import { Data, Effect } from "effect"
 import { type Chain, type ChainError, recordKey } from "./chain/Chain.ts"
+import { Recency } from "./chain/Recency.ts"
 import { ChainUnusable, type Head, headAfter, headOfEpoch, type Link, type Mark } from "./chain/Record.ts"
 import { listSetbacks } from "./chain/Setbacks.ts"
 import type { Comparison } from "./Comparison.ts"
@@ -35,6 +36,7 @@ export interface AppenderParts {
   readonly comparison: Comparison
   readonly permit: Permit
   readonly takeoverMs: number | null
+  readonly keepMs: number
 }
 
 export class Appender {
@@ -51,10 +53,12 @@ export class Appender {
   term = -1
   private isTailSure = false
   private readonly parts: AppenderParts
+  private readonly recency: Recency
 
   constructor(parts: AppenderParts) {
     this.parts = parts
     this.clock = new MomentClock(parts.node.clock)
+    this.recency = new Recency(parts.node.clock, parts.keepMs)
   }
 
   /** True if only a snapshot can continue the chain, as when the log no longer has the entries that follow it. */
@@ -85,6 +89,7 @@ export class Appender {
   readonly findTail: Effect.Effect<Link, AppendError> = Effect.gen({ self: this }, function*() {
     const { chain, comparison, node: { state }, takeoverMs } = this.parts
     while (!this.isTailSure) {
+      const began = this.recency.now()
       const tail = (yield* this.readTail) ??
         (yield* chain.append(headOfEpoch(null, state.clusterId!, takeoverMs, state.machine.revision)))
       if (tail === null) continue
@@ -102,6 +107,7 @@ export class Appender {
       }
       yield* comparison.check(tail)
       this.pastReaders.noteTail(tail)
+      this.recency.noteListed(began)
       this.take(tail)
     }
     return this.tail!
@@ -124,11 +130,11 @@ export class Appender {
 
   /** Notices a record of another writer, such as `distkv recover`. A read costs a twelfth of a list. */
   lookAfter(tail: Link): Effect.Effect<void, ChainError> {
-    const { chain, node } = this.parts
-    const at = node.state.parts.clock()
-    return Effect.map(chain.bucket.read(recordKey(tail.number + 1)), (next) => {
-      this.lookedAt = at
-      if (next !== null) this.doubt()
+    const began = this.recency.now()
+    return Effect.map(this.parts.chain.bucket.read(recordKey(tail.number + 1)), (next) => {
+      this.lookedAt = began.monotonic
+      if (next === null) this.recency.noteFree(began)
+      else this.doubt()
     })
   }
 
@@ -149,8 +155,10 @@ export class Appender {
     const entries = this.pastReaders.admit(tail, read)
     const end = entries.at(-1)
     const last = end === undefined ? tail.last : { index: end.index, checksum: checksumOf(end.record) }
-    const marks = end === undefined ? [] : this.marks.between(tail.moment, last.index)
-    const [at, { term }] = [state.parts.clock(), this]
+    // While commits wait for uploads, the moments of entries follow in a later record.
+    const marks = this.marks.between(tail.moment, last.index)
+    const [began, { recency, term }] = [this.recency.now(), this]
+    const at = began.monotonic
     const head = change({
       ...headAfter(tail),
       term,
@@ -165,20 +173,30 @@ export class Appender {
       leaseMs: permit.wantedLeaseMs
     })
     this.isTailSure = false
-    const link = yield* chain.append(head, entries)
+    let isListed = true
+    const isAwaited = permit.holdsCommits && end !== undefined && head.standing === "open"
+    const link = yield* chain.append(head, entries, () => {
+      isListed = !isAwaited || !recency.noteCreated(began)
+      return !isListed
+    })
     if (link === null) return false
+    if (isListed) recency.noteListed(began)
     this.take(link)
     this.appendedAt = at
     permit.give(term, at + permittedShare * (takeoverMs ?? 0), link.leaseMs)
-    if (takeoverMs !== null) node.offer({ _tag: "GoOn" })
+    if (takeoverMs !== null && !permit.holdsCommits) node.offer({ _tag: "GoOn" })
     return true
   })
 
   private take(tail: Link): void {
-    this.lookedAt = this.parts.node.state.parts.clock()
+    const { node, permit } = this.parts
+    this.lookedAt = node.state.parts.clock()
     this.tail = tail
     this.isTailSure = true
-    this.parts.permit.uploadedIndex = tail.base === null ? 0 : tail.last.index
-    if (tail.base !== null) this.marks.dropUpTo(tail.last.index)
+    permit.uploadedIndex = tail.base === null ? 0 : tail.last.index
+    permit.historyFrom = tail.base?.historyFrom ?? 0
+    if (permit.historyFrom === 0) permit.historyWantedAt = null
+    if (tail.base !== null) this.marks.dropUpTo(tail.moment.index)
+    if (permit.holdsCommits) node.offer({ _tag: "GoOn" })
   }
 }

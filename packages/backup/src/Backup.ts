@@ -21,7 +21,7 @@ import { Comparison } from "./Comparison.ts"
 import type { Scratch } from "./Epoch.ts"
 import { watchWithoutLeader } from "./Leaderless.ts"
 import { Leading, type LeadingParts } from "./Leading.ts"
-import { isSettledLeader } from "./LogReading.ts"
+import { isWritingLeader } from "./LogReading.ts"
 import { Problem } from "./Problem.ts"
 import type { Replaced } from "./Replacement.ts"
 import { lookEveryMs } from "./Silence.ts"
@@ -81,7 +81,7 @@ const writeWhileLeading = Effect.fnUntraced(function*(
   const { conditions, ownMembership } = state
   if (!permit.mayCampaign && ownMembership.isSoleVoter) yield* reopen(parts)
   while (true) {
-    yield* conditions.until(() => isSettledLeader(parts.node))
+    yield* conditions.until(() => isWritingLeader(parts.node))
     const { leadership } = state
     // The roles must not wait for what follows.
     yield* Effect.yieldNow
@@ -91,12 +91,22 @@ const writeWhileLeading = Effect.fnUntraced(function*(
   }
 })
 
-const describe = ({ appender, node, problems }: LeadingParts, others: Problem): Omit<BackupStatus, "url"> => {
-  const { marks: { oldest }, tail } = appender
+const describe = ({ appender, node, permit, problems }: LeadingParts, others: Problem): Omit<BackupStatus, "url"> => {
+  const [{ marks, tail }, { machine, parts: { clock } }] = [appender, node.state]
   const problem = problems.appending.text ?? problems.keeping.text ?? others.text
   if (node.state.leadership === null) return { ageMs: null, revision: null, problem }
-  const ageMs = oldest === undefined ? 0 : Math.max(0, appender.clock.now() - oldest.at)
-  return { ageMs, revision: tail?.base == null ? null : tail.moment.revision as Revision, problem }
+  const oldest = marks.findAfter(permit.uploadedIndex)
+  const ageMs = Math.max(
+    oldest === undefined ? 0 : appender.clock.now() - oldest.at,
+    Math.floor(clock() - (permit.waitingSince ?? Infinity)),
+    0
+  )
+  const revision = tail?.base == null
+    ? null
+    : tail.last.index >= machine.applied
+    ? machine.revision
+    : tail.moment.revision
+  return { ageMs, revision: revision as Revision | null, problem }
 }
 
 const readTimes = (input: SettingsInput) =>
@@ -143,7 +153,11 @@ export const backupTo = (
     const makeProblem = () => new Problem(() => monotonicMs(clock))
     const [appending, keeping, waiting] = [makeProblem(), makeProblem(), makeProblem()]
     let running: LeadingParts | null = null
-    const permit = new Permit(takeoverMs !== null, () => ({ url: bucket.url, ...describe(running!, waiting) }))
+    const permit = new Permit(
+      takeoverMs !== null,
+      () => ({ url: bucket.url, ...describe(running!, waiting) }),
+      isEphemeral && input.backupInterval == null
+    )
     permit.mayCampaign = !isEphemeral
     permit.awaitsComparison = identity?.clusterId != null
     yield* Effect.addFinalizer(() => running === null ? Effect.void : closeChain(running, isEphemeral))

@@ -83,6 +83,9 @@ export const closeChain = Effect.fnUntraced(function*(
   const { clusterId, ownMembership, parts: { clock }, term } = node.state
   const seals = isEphemeral && ownMembership.isSoleVoter && ownMembership.refused === null
   if (clusterId === null || node.refusal()?._tag !== "Shutdown" || (appender.term < 0 && !seals)) return
+  // The bucket has all that was committed.
+  const isWhole = permit.holdsCommits && permit.uploadedIndex >= node.state.commit
+  if (isWhole && !seals) return
   appender.begin(seals ? term : appender.term)
   appender.marks.add(appender.mark())
   permit.allowsLease(findLongestLease(node))
@@ -119,7 +122,8 @@ export const closeChain = Effect.fnUntraced(function*(
   if (!isEphemeral || !ownMembership.isVoter) {
     return yield* Effect.logWarning(`the backup in ${url} may lack the last writes until a leader adds them: ${reason}`)
   }
-  const message = `the backup in ${url} was not sealed, and may lack the last writes: ${reason}. If this data ` +
+  const loss = isWhole ? "so the next replicas wait as after a crash" : "and may lack the last writes"
+  const message = `the backup in ${url} was not sealed, ${loss}: ${reason}. If this data ` +
     "directory still exists, start the node on it again once the bucket works"
   yield* Effect.logError(message)
   return yield* Effect.die(new StorageFailed({ message, replaceNode: false }))

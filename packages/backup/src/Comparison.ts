@@ -15,7 +15,7 @@ import { isQuorum, type NoteFile } from "@distkv/core/internal/backup"
 import { Effect, Latch, Option, Schema, Semaphore } from "effect"
 import type { Chain } from "./chain/Chain.ts"
 import { ChainUnusable, type Link } from "./chain/Record.ts"
-import { isSettledLeader, type LogParts, type Match, matchLastEntry } from "./LogReading.ts"
+import { isSettledLeader, isWritingLeader, type LogParts, type Match, matchLastEntry } from "./LogReading.ts"
 import { findReplacement, Replaced } from "./Replacement.ts"
 import { describeRecovery } from "./Silence.ts"
 
@@ -108,7 +108,8 @@ export class Comparison {
     const match = yield* matchLastEntry(this.parts, tail)
     if (this.hasPassed) return match === "unknown" ? "same" : match
     // This node has not written yet, so a record of its own term is from another life of the cluster.
-    const isOvertaken = isSettledLeader(node) && (tail.term === state.term || tail.reached > state.machine.revision)
+    const isOvertaken = (isWritingLeader(node) && tail.term === state.term) ||
+      (isSettledLeader(node) && tail.reached > state.machine.revision)
     if (isOvertaken || tail.term > state.term) return "lacking"
     if (match !== "unknown") return match
     if (tail.last.index <= this.note.index) return "same"

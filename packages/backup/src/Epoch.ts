@@ -23,6 +23,7 @@ import {
   loadTables,
   type Permit,
   type RaftNode,
+  readNote,
   SnapshotRenewal,
   stepsPerMs,
   takeoverLease
@@ -54,7 +55,7 @@ export interface EpochPlan {
   readonly tail: Link & { readonly base: Base }
   readonly expect: number | null
   /** True if the old cluster may have served after its last record. */
-  readonly isLossy: boolean
+  readonly isUnsealed: boolean
 }
 
 /** The least time for which revisions are skipped after a loss, in case this clock is behind the old cluster's. */
@@ -79,20 +80,22 @@ export const isEmpty = ({ state }: RaftNode): boolean => state.clusterId === nul
 /** Writes the new cluster's first state to `incoming` and to the bucket. Returns the record that would begin it. */
 const prepare = Effect.fnUntraced(function*(
   { isEphemeral, node, patient, scratch, takeoverMs }: EpochParts,
-  { expect, isLossy, tail }: EpochPlan,
+  { expect, isUnsealed, tail }: EpochPlan,
   incoming: IncomingSnapshot
 ): Effect.fn.Return<
-  { readonly head: Head; readonly lockWaitMs: number },
+  { readonly head: Head; readonly isLossy: boolean; readonly lockWaitMs: number },
   ReplayError | StartError | MalformedSnapshot
 > {
   const membership = soleMembership(node, expect)
   const clusterId = foundedClusterId(membership)
-  const { leaseMs, lockWaitMs, nowMs, parts } = yield* Effect.scoped(Effect.gen(function*() {
+  const { isLossy, leaseMs, lockWaitMs, nowMs, parts } = yield* Effect.scoped(Effect.gen(function*() {
     const replayed = yield* replay(patient, spanOfAll(tail, tail.base), yield* scratch)
     yield* countDowntime(replayed, patient, tail)
+    // A chain that was taken back has the note too, but begins with a dead record of the term 0.
+    const isLossy = isUnsealed && (tail.term === 0 || readNote(replayed.machine.leases, "bucket") === null)
     if (isLossy) yield* awaitLostLeases(replayed, tail)
     const nowMs = Math.max(yield* readMomentTime(node.clock, patient.bucket), tail.moment.at)
-    const minRevision = isLossy ? aboveLostWrites(tail) : tail.reached + 1
+    const minRevision = isUnsealed ? aboveLostWrites(tail) : tail.reached + 1
     const beginning = { nowMs, minRevision, chance: yield* drawChance }
     const renewal = new SnapshotRenewal({ ...beginning, clusterId, membership, keepsLeases: true })
     const convert = (step: () => ReadonlyArray<Uint8Array>) =>
@@ -104,12 +107,12 @@ const prepare = Effect.fnUntraced(function*(
     )
     const { leases } = replayed.machine
     const [leaseMs, lockWaitMs] = [findLongestTtl(leases), leases.find(takeoverLease.id)?.ttl ?? 0]
-    return { leaseMs, lockWaitMs, nowMs, parts: yield* uploadParts(patient, tail.number + 1, pieces) }
+    return { isLossy, leaseMs, lockWaitMs, nowMs, parts: yield* uploadParts(patient, tail.number + 1, pieces) }
   }))
   const { last: { index }, revision } = yield* incoming.prepare
   const first = headOfEpoch(tail, clusterId, takeoverMs, revision)
   const head = withBase(first, { ...parts, index }, { at: nowMs, index, revision })
-  return { head: { ...head, standing: isEphemeral ? "claimed" : "open", leaseMs }, lockWaitMs }
+  return { head: { ...head, standing: isEphemeral ? "claimed" : "open", leaseMs }, isLossy, lockWaitMs }
 })
 
 export const hasMoved: ChainUnusable = new ChainUnusable({
@@ -151,10 +154,10 @@ export const beginEpoch = Effect.fnUntraced(function*(
   plan: EpochPlan
 ): Effect.fn.Return<void, ReplayError | StartError | MalformedSnapshot, Scope.Scope> {
   const { node, patient: { bucket: { url } } } = parts
-  const { isLossy, tail } = plan
+  const { tail } = plan
   yield* Effect.logInfo(`restoring cluster ${tail.clusterId} from ${url}`)
   const incoming = yield* node.stateStore.receive
-  const { head, lockWaitMs } = yield* Effect.raceFirst(prepare(parts, plan, incoming), watchTail(parts, tail))
+  const { head, isLossy, lockWaitMs } = yield* Effect.raceFirst(prepare(parts, plan, incoming), watchTail(parts, tail))
   const failNode = (error: StorageFailed) => Effect.sync(() => node.fail(error))
   yield* claim(parts, head)
   yield* Effect.uninterruptible(Effect.tapErrorTag(install(parts, incoming, head), "StorageFailed", failNode))

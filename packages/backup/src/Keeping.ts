@@ -101,9 +101,10 @@ export class Keeping {
   })
 
   private isSnapshotDue(tail: Link): boolean {
-    const { appender, keepMs, leastChainBytes } = this.parts
+    const { appender, keepMs, leastChainBytes, permit } = this.parts
     const { base, last, weight } = tail
     if (base === null || appender.hasGap(tail) || weight > Math.max(base.bytes, leastChainBytes)) return true
+    if (permit.historyWantedAt !== null) return true
     const hasSpareHistory = base.historyFrom === undefined &&
       appender.pastReaders.chooseContent(tail) === "present"
     const ageMs = Math.abs(appender.clock.now() - (base.at ?? 0))
@@ -115,13 +116,14 @@ export class Keeping {
     this: Keeping,
     tail: Link
   ): Effect.fn.Return<void, KeepError> {
-    const { node, permit } = this.parts
+    const { appender, node, permit } = this.parts
     const { machine } = node.state
-    const wanted = Math.max(machine.applied, tail.last.index)
+    const wanted = Math.max(machine.applied, tail.last.index, 1)
     while (machine.checkpointed < wanted) {
       node.checkpointer.soon()
       yield* Effect.sleep(50)
     }
+    if (permit.historyWantedAt !== null) appender.pastReaders.expect(tail)
     this.uploaded = yield* uploadSnapshot(this.parts, tail, (index) => {
       this.uploading = index
       permit.neededAfter = Math.min(permit.neededAfter, index)

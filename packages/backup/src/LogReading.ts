@@ -11,12 +11,19 @@ export interface LogParts {
 }
 
 /** The last entry that no leader can replace. Nothing commits without a sole voter, so its whole log counts. */
-export const findHorizon = ({ state: { commit, durable, ownMembership } }: RaftNode): number =>
-  ownMembership.isSoleVoter ? Math.max(commit, durable.index) : commit
+export const findHorizon = ({ state: { commit, durable, ownMembership, parts } }: RaftNode): number =>
+  Math.max(commit, parts.permit!.agreedIndex, ownMembership.isSoleVoter ? durable.index : 0)
 
 /** True if the node leads, and has applied all that earlier leaders have left. */
 export const isSettledLeader = ({ state: { leadership, log, machine, term } }: RaftNode): boolean =>
   leadership !== null && log.termAt(machine.applied) === term
+
+/** True if it may write to the chain. If commits wait for that, it is enough that a quorum has its first entry. */
+export const isWritingLeader = (node: RaftNode): boolean => {
+  const { leadership, log, parts: { permit }, term } = node.state
+  return isSettledLeader(node) ||
+    (leadership !== null && permit!.holdsCommits && log.termAt(permit!.agreedIndex as LogIndex) === term)
+}
 
 /** As many of these entries as fit into a record. Empty if the log has dropped the first of them. */
 export const readLog = (

@@ -14,12 +14,13 @@ const most = 4096
 export class Marks {
   private waiting: Array<Mark> = []
 
-  get oldest(): Mark | undefined {
-    return this.waiting[0]
-  }
-
   get latest(): Mark | undefined {
     return this.waiting.at(-1)
+  }
+
+  /** The oldest mark behind an entry. */
+  findAfter(index: number): Mark | undefined {
+    return this.waiting.find((mark) => mark.index > index)
   }
 
   add(mark: Mark): void {

@@ -5,17 +5,8 @@
  * Invariant (I154): no entry follows a snapshot in the chain if it would fail for the history that the snapshot lacks.
  */
 import type { LogEntry, SnapshotContent } from "@distkv/core"
-import { commandKind, decodeCommand } from "@distkv/core/internal/backup"
+import { findOldestRead } from "@distkv/core/internal/backup"
 import type { Base, Link } from "./chain/Record.ts"
-
-/** The oldest revision on which the changes of an entry depend; infinite if they depend on none. */
-const findOldestRead = ({ kind, record }: LogEntry): number => {
-  const command = kind === commandKind.GuardedTxn ? decodeCommand(record) : null
-  if (command?._tag !== "GuardedTxn") return Infinity
-  const operations = [...command.whenHeld, ...command.otherwise]
-  const isRead = operations.every((one) => "at" in one) && command.grant === undefined && command.claim === undefined
-  return isRead ? Infinity : Math.min(...operations.map((one) => "at" in one ? one.at ?? Infinity : Infinity))
-}
 
 export class PastReaders {
   /** The index of the latest such transaction. */
@@ -31,10 +22,15 @@ export class PastReaders {
     if (last.index > this.seen) this.unseen = last.index
   }
 
+  /** Such a transaction waits outside of the log for a snapshot with the history. */
+  expect({ last }: Link): void {
+    this.latest = Math.max(this.latest, last.index + 1)
+  }
+
   /** The first of these entries, as far as they may follow the tail. */
   admit({ base }: Link, entries: ReadonlyArray<LogEntry>): ReadonlyArray<LogEntry> {
     for (const [place, entry] of entries.entries()) {
-      const oldest = findOldestRead(entry)
+      const oldest = findOldestRead(entry.record)
       this.seen = entry.index
       if (oldest < Infinity) this.latest = Math.max(this.latest, entry.index)
       if (oldest >= (base?.historyFrom ?? 0)) continue

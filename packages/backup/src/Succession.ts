@@ -124,12 +124,12 @@ export class Succession implements BucketFounder {
     if (tail?.base == null || this.freeSince === null) return { mayFound: tail?.base == null, waiting }
     const restoring = `the backup in ${this.chain.bucket.url} is being restored`
     if (isFirst || clock() >= this.freeSince + yieldsFor.first * electionTimeout) {
-      const isLossy = tail.standing === "dead" || (tail.standing === "open" && !this.isOwnClaim(tail))
+      const isUnsealed = tail.standing === "dead" || (tail.standing === "open" && !this.isOwnClaim(tail))
       const { replica } = this.parts.node.state
       // The replica's own round reports only after the restore, which may take minutes.
       if (replica !== null) replica.report = { ...replica.report, waiting: restoring }
       this.problem.text = restoring
-      const epoch = beginEpoch(this.parts, { tail: { ...tail, base: tail.base }, expect, isLossy })
+      const epoch = beginEpoch(this.parts, { tail: { ...tail, base: tail.base }, expect, isUnsealed })
       yield* this.waits.during(`${restoring}; its snapshot has ${Math.ceil(tail.base.bytes / 2 ** 20)} MiB`, epoch)
     }
     return { mayFound: false, waiting: restoring }

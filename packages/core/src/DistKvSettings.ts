@@ -223,12 +223,17 @@ export const backupSettings = {
     default: "7 days",
     flag: "Keep what is needed to restore any moment of this long a past"
   }),
-  /** While the store changes, a record is appended this often. Default: 1 second. */
+  /**
+   * While the store changes, a record is appended this often. Default: 1 second, but with `ephemeral`, each write waits
+   * for its upload instead. Setting it ends that wait, so a crash of most voters loses the writes of this time.
+   */
   backupInterval: Setting.duration({
     minimum: "100 millis",
     maximum: "1 hour",
     default: "1 second",
-    flag: "Upload the latest writes this often; a longer time costs fewer requests, and a crash loses more"
+    flag:
+      "Upload the latest writes this often. With --ephemeral, setting it lets writes end before their upload, so a " +
+      "crash of most voters loses the writes of this time"
   }),
   /**
    * Empty replicas restore the backup once its cluster has written nothing there for this long. The cluster then stops

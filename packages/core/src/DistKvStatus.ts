@@ -158,7 +158,7 @@ export interface Readiness {
   readonly leader: boolean
   /** The node has applied everything that was committed an election timeout ago, and is not receiving a snapshot. */
   readonly applied: boolean
-  /** The storage works, has not stalled, and has free space. */
+  /** The storage works, has not stalled, and has free space. A leader whose writes wait for the bucket reaches it. */
   readonly storage: boolean
   /** The node is not shutting down. */
   readonly open: boolean

@@ -106,18 +106,19 @@ export class Chain {
 
   /**
    * Returns the new last record, or null if another one is last. After null or a failure, the record may be in the
-   * chain all the same, so the caller reads the tail back.
+   * chain all the same, so the caller reads the tail back. `isRecent` may spare the list: see `Recency.ts`.
    */
   readonly append = Effect.fnUntraced({ self: this }, function*(
     this: Chain,
     given: Head,
-    entries: ReadonlyArray<LogEntry> = []
+    entries: ReadonlyArray<LogEntry> = [],
+    isRecent: () => boolean = () => false
   ): Effect.fn.Return<Link | null, ChainError> {
     yield* this.probe
     const head = this.name == null ? given : { ...given, name: this.name }
     const bytes = encodeRecord(head, entries)
     if (!(yield* this.bucket.create(recordKey(head.number), bytes))) return null
-    if ((yield* this.findLast(head.number)) !== head.number) return null
+    if (!isRecent() && (yield* this.findLast(head.number)) !== head.number) return null
     const checksum = getU32(bytes, 0)
     // A record that begins or ends a cluster is read back, since a server's race can pass the probe by chance.
     if (head.term === 0 || head.standing !== "open") {

@@ -44,3 +44,6 @@ export const extendsIndexes = (membership: Membership): boolean => levelOf(membe
 
 /** True if the leader can delete ended keys out of their order, by naming them in an `AdvanceClock`. */
 export const endsNamedKeys = (membership: Membership): boolean => levelOf(membership) >= 6
+
+/** True if a leader may hold commits back for the bucket. A leader of 0.9.0 would not, and so break that promise. */
+export const mayAwaitUploads = (membership: Membership): boolean => levelOf(membership) >= 6

@@ -154,6 +154,8 @@ const fields = {
     level: Schema.optionalKey(count),
     /** The sender is short of CPU time (`CpuShortage.ts`), or was so lately. */
     starved: Schema.optionalKey(Schema.Literal(true)),
+    /** The sender's settings ask that commits wait for their upload (`UploadHold.ts`). */
+    awaitsUploads: Schema.optionalKey(Schema.Literal(true)),
     /** The ranges that the sender watches. With them, the leader may defer all else. */
     watched: Schema.optionalKey(Schema.Array(Schema.Struct({ from: Schema.String, to: Schema.NullOr(Schema.String) }))),
     leaving: Schema.optionalKey(Schema.Literal(true)),

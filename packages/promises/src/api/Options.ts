@@ -226,7 +226,10 @@ export interface NodeOptions extends StartOptions, HttpOptions {
   readonly backup?: string | BucketOptions | undefined
   /** Every moment of this long a past can be restored from the bucket. Default: 7 days. */
   readonly backupKeep?: Duration | undefined
-  /** The latest writes are uploaded this often. A longer time costs less, and a crash loses more. Default: 1 s. */
+  /**
+   * The latest writes are uploaded this often. With `ephemeral`, setting it lets writes end before their upload, so a
+   * crash of most voters loses the writes of this time. Default: 1 s, but with `ephemeral`, each write waits.
+   */
   readonly backupInterval?: Duration | undefined
   /**
    * Empty replicas restore the backup once its cluster has written nothing there for this long. The cluster then stops

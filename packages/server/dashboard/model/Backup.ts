@@ -10,7 +10,7 @@ export function* findBackupTrouble({ backup, nodeId }: Cluster): Generator<Findi
   if (backup === undefined) return
   const { ageMs, problem, url } = backup
   if (ageMs !== null && ageMs >= lateMs) {
-    const remedy = `Newer writes cannot be restored yet. Check the bucket, and the network from ${nodeId} to it.`
+    const remedy = `The bucket lacks the newer writes. Check it, and the network from ${nodeId} to it.`
     yield warn(`The backup in ${url} is ${duration(ageMs)} behind`, remedy, problem)
   } else if (problem !== null) yield warn(`${nodeId} has a problem with the backup in ${url}`, "", problem)
 }

@@ -1,6 +1,16 @@
 /** Why a call gets `Overloaded`, and what an operator can do about it. */
 
-export const overloadReasons = ["load", "cpu", "disk", "memory", "follower", "takeover", "limit", "quota"] as const
+export const overloadReasons = [
+  "load",
+  "cpu",
+  "disk",
+  "memory",
+  "follower",
+  "takeover",
+  "bucket",
+  "limit",
+  "quota"
+] as const
 
 /**
  * What was short when a call was refused with `Overloaded`.
@@ -11,6 +21,7 @@ export const overloadReasons = ["load", "cpu", "disk", "memory", "follower", "ta
  * - `memory`: the leader's memory is too small for the rate of changes, or to cache the keys that batches change.
  * - `follower`: a follower is catching up, or its link to the leader is too slow.
  * - `takeover`: the cluster has started from a bucket, and waits until the locks of its predecessor are over.
+ * - `bucket`: writes wait for their upload, and the bucket is away or slow.
  * - `limit`: too many calls, bytes or leases are in progress at once.
  * - `quota`: the caller's credential has used up its share of a node.
  */
@@ -27,6 +38,7 @@ export const makeOverloadCounts = (): Record<keyof OverloadCounts, number> => ({
   memory: 0,
   follower: 0,
   takeover: 0,
+  bucket: 0,
   limit: 0,
   quota: 0,
   unknown: 0

@@ -60,9 +60,22 @@ export class Permit {
   /** The last entry that can be restored, and the last one for which a caller waits. */
   uploadedIndex = 0
   demandedIndex = 0
+  /** True if this node's settings ask for `UploadHold.ts`, and if that was on when it last led. */
+  readonly wantsHold: boolean
+  holdsCommits = false
+  /** The last entry that a quorum has held for this node. No leader can replace it, so it may be uploaded. */
+  agreedIndex = 0
+  /** Since when no commit has followed an upload, although entries wait for one (milliseconds, monotonic). */
+  waitingSince: number | null = null
+  /** True while no entry can be uploaded: the last request has failed, or the chain needs a snapshot first. */
+  isStuck = false
+  /** The first revision whose history the latest snapshot has, and since when a write has wanted an earlier one. */
+  historyFrom = 0
+  historyWantedAt: number | null = null
   private given = { term: -1, until: 0, leaseMs: 0 }
 
-  constructor(isNeeded: boolean, readStatus: () => BackupStatus) {
+  constructor(isNeeded: boolean, readStatus: () => BackupStatus, wantsHold = false) {
+    this.wantsHold = wantsHold
     this.readStatus = readStatus
     this.isNeeded = isNeeded
   }

@@ -24,11 +24,13 @@ import { MemoryPacing } from "../writes/MemoryPacing.ts"
 import type { PendingWrite } from "../writes/PendingWrite.ts"
 import type { WriteTraces } from "../writes/WriteTraces.ts"
 import { HistoryCutter } from "./HistoryCutter.ts"
+import type { UploadHold } from "./UploadHold.ts"
 
 /** Why a leader is overloaded. */
 const causes = {
   callers: ["limit", "too many were forwarded at once", "make fewer calls at once"],
   log: ["limit", "the voters' disks or links do not keep up", "write less at once"],
+  bucket: ["bucket", "their uploads to the bucket do not keep up", "write less at once"],
   applying: ["cpu", "its CPU does not keep up", "give it more CPU time"],
   checkpoints: ["disk", "its disk does not keep up with the checkpoints", "give it a faster disk or more space"]
 } as const
@@ -42,16 +44,21 @@ export class LeaderLog {
   private readonly node: NodeState
   private readonly traces: WriteTraces
   private readonly space: ClusterSpace
+  private readonly uploads: UploadHold
   private readonly copies: LargeCopies
   private readonly emptyClaims: EmptyClaims
   private readonly firstIndex: LogIndex
+  /** The last entry that a quorum holds, once that is one of this term. */
+  private agreed: LogIndex
   /** New entries that the observer has not seen yet. */
   private fresh: Array<LogEntry> = []
   /** Null while data is accepted. */
   private allowance: FullDiskAllowance | null = null
 
   /** Begins with an entry of the leader's own term, without which it can commit nothing (§5.4.2, thesis §6.4). */
-  constructor(node: NodeState, traces: WriteTraces, space: ClusterSpace) {
+  constructor(node: NodeState, traces: WriteTraces, space: ClusterSpace, uploads: UploadHold) {
+    this.uploads = uploads
+    this.agreed = node.commit
     this.space = space
     this.node = node
     this.traces = traces
@@ -107,7 +114,8 @@ export class LeaderLog {
     // On a full disk, the changes would fill the memory. If applying is slower than committing, callers would give up
     // before their writes are applied.
     if (exceeds || isOverrun || machine.dirtyBytes > parts.maxDirtyBytes || this.node.applying.isBehind()) {
-      this.refuse(write, exceeds ? causes.log : this.node.applying.isBehind() ? causes.applying : causes.checkpoints)
+      const slow = this.agreed > this.node.commit ? causes.bucket : causes.log
+      this.refuse(write, exceeds ? slow : this.node.applying.isBehind() ? causes.applying : causes.checkpoints)
       return false
     }
     const { index } = this.append(write.record)
@@ -133,8 +141,10 @@ export class LeaderLog {
       writes.refuse(write, new Overloaded({ message, reason: "takeover", retryAfterMs: 500 }))
       return false
     }
-    if (permit.allowsLease(ttl) && mayServe(this.node)) return true
-    writes.park(write)
+    const verdict = permit.allowsLease(ttl) && mayServe(this.node) ? this.uploads.checkHistory(write.record) : "wait"
+    if (verdict === "go") return true
+    if (verdict === "wait") writes.park(write)
+    else writes.refuse(write, verdict)
     return false
   }
 
@@ -151,11 +161,12 @@ export class LeaderLog {
     this.fresh = []
   }
 
-  /** Commits the entries that a quorum holds. `match` returns the last index that a node holds durably. */
+  /** Commits what a quorum holds, and the bucket if it must. `match` returns the last durable index of a node. */
   advanceCommit(match: (id: NodeId) => LogIndex): void {
     const { commit, log, membership, term } = this.node
     if (commit === log.last) return
-    const index = commitIndex({ membership, match, termAt: (at) => log.termAt(at) }, term, commit)
+    this.agreed = commitIndex({ membership, match, termAt: (at) => log.termAt(at) }, term, this.agreed)
+    const index = this.uploads.limit(this.agreed)
     if (index === commit) return
     for (let i = Math.max(commit + 1, this.firstIndex); i <= index; i++) {
       this.uncommittedBytes -= log.entryAt(i as LogIndex)?.record.length ?? 0

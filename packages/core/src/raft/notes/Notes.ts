@@ -7,7 +7,7 @@
  * Only this file knows that form. Code that lists, counts or times leases takes them from `withoutNotes`.
  *
  * A key would show in users' lists and watches, and raise the revision. The price of a lease is that changing a note
- * takes two log entries, and that up to four of a cluster's leases are taken.
+ * takes two log entries, and that up to five of a cluster's leases are taken.
  */
 import type { Command } from "../../domain/Command.ts"
 import { type LeaseId, maxLeases } from "../../domain/Lease.ts"
@@ -25,6 +25,8 @@ export interface Notes {
   readonly clock: readonly [term: number, origin: number, permille: number]
   /** A write that attaches a key to a longer lease is acknowledged only after its upload to the bucket. */
   readonly uploads: readonly [shortLeaseMs: number]
+  /** Every entry is committed only after its upload (`UploadHold.ts`). */
+  readonly bucket: readonly [on: 1]
 }
 export type NoteName = keyof Notes
 
@@ -35,7 +37,8 @@ const noteIds = {
   history: firstId + 1,
   clock: firstId + 2,
   uploads: firstId + 3,
-  level: firstId + 4
+  level: firstId + 4,
+  bucket: firstId + 5
 } as Readonly<Record<NoteName, LeaseId>>
 
 const prefixOf = (name: NoteName): string => name === "level" ? "level-note " : "note "

@@ -272,6 +272,7 @@ export class Follower implements RoleBehaviour {
       ...(withholdsMs(node) > 0 ? { withholdsMs: Math.floor(withholdsMs(node)) } : {}),
       ...(node.parts.countDowntime ? { wallMs: node.parts.wallClock() } : {}),
       ...(node.now < this.starvedUntil ? { starved: true } : {}),
+      ...(node.parts.permit?.wantsHold === true ? { awaitsUploads: true } : {}),
       level: node.parts.level(),
       ...reportClock(node),
       watched: this.watched.report(),

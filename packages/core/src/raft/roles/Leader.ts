@@ -15,6 +15,7 @@ import { LeaseKeeper } from "../leases/LeaseKeeper.ts"
 import type { StoreClock } from "../leases/StoreClock.ts"
 import { LeaderLog } from "../log/LeaderLog.ts"
 import { Replication } from "../log/Replication.ts"
+import { UploadHold } from "../log/UploadHold.ts"
 import type { Departures } from "../membership/Departures.ts"
 import { LeadershipTransfer } from "../membership/LeadershipTransfer.ts"
 import { takeClock } from "../membership/MemberClocks.ts"
@@ -48,6 +49,7 @@ export type ReadForPeer = (id: NodeId, from: LogIndex) => void
 export class Leader implements Leadership, RoleBehaviour {
   readonly departures: Departures
   readonly disks: DiskPacing
+  readonly uploads: UploadHold
   readonly memory: Leadership["memory"]
   private readonly node: NodeState
   private readonly gate: WriteGate
@@ -85,15 +87,16 @@ export class Leader implements Leadership, RoleBehaviour {
     this.disks = new DiskPacing(node, this.changes.promotion)
     this.digestCheck = new StateDigestCheck(node)
     this.reporting = new Reporting(node, this.replication, this.changes.promotion)
+    this.uploads = new UploadHold(node, this.changes.promotion)
     node.leadership = this
     this.space = new ClusterSpace(node, this.replication, () => this.proposals.takeParked())
-    this.log = new LeaderLog(node, traces, this.space)
+    this.log = new LeaderLog(node, traces, this.space, this.uploads)
     this.replication.beginRound()
     this.leases = new LeaseKeeper(node, storeClock, this.log, this.replication)
     this.reads = new LeaderReads(node, this.replication, this.leases.time)
-    const { catchingUp, changes, disks, health, leases: { time }, log, replication, space, transfer } = this
+    const { catchingUp, changes, disks, health, leases: { time }, log, replication, space, transfer, uploads } = this
     this.memory = log.memory
-    this.gate = new WriteGate(node, { catchingUp, changes, disks, log, space, time, transfer })
+    this.gate = new WriteGate(node, { catchingUp, changes, disks, log, space, time, transfer, uploads })
     this.proposals = new Proposals(node, { catchingUp, health, log, replication, time }, this.gate)
     this.indexes = new IndexBuilder(node, { gate: this.gate, log, space })
     this.takeWaiting()
@@ -322,6 +325,8 @@ export class Leader implements Leadership, RoleBehaviour {
     if (this.transfer.tick()) this.proposals.takeParked()
     this.disks.beat()
     this.catchingUp.beat(() => this.proposals.takeParked())
+    this.uploads.beat(this.transfer.isUnderWay ? null : this.log.notes)
+    if (this.uploads.needsOtherLeader) this.transfer.handTo(this.uploads.wants)
     this.gate.refuseLate()
     this.space.update()
     this.health.offer()
@@ -348,7 +353,8 @@ export class Leader implements Leadership, RoleBehaviour {
   }
 
   maySkipBeat(now: number): boolean {
-    const isChanging = this.transfer.isUnderWay || this.changes.size > 0 || this.departures.closing.length > 0
+    const isChanging = this.transfer.isUnderWay || this.changes.size > 0 || this.departures.closing.length > 0 ||
+      this.uploads.holdsWrites
     return !isChanging && this.silence.allowsSkip(now) && this.beatPace.maySkip(now) && !this.leases.needsBeat(now)
   }
 

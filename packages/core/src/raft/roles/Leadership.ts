@@ -32,6 +32,8 @@ export interface Witness {
 export interface Leadership {
   /** See `DiskPacing`. */
   readonly disks: { readonly slowedSince: number | null }
+  /** See `UploadHold`. */
+  readonly uploads: { readonly isOutage: boolean }
   /** See `MemoryPacing`. */
   readonly memory: { readonly applied: (entry: LogEntry) => void; readonly hasHeld: (write: PendingWrite) => boolean }
   readonly departures: DepartureView

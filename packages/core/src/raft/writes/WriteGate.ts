@@ -8,6 +8,7 @@ import type { CatchingUp } from "../catchup/CatchingUp.ts"
 import type { DiskPacing } from "../disks/DiskPacing.ts"
 import type { TimeKeeper } from "../leases/TimeKeeper.ts"
 import type { LeaderLog } from "../log/LeaderLog.ts"
+import type { UploadHold } from "../log/UploadHold.ts"
 import type { LeadershipTransfer } from "../membership/LeadershipTransfer.ts"
 import type { MembershipChanges } from "../membership/MembershipChanges.ts"
 import type { NodeState } from "../roles/NodeState.ts"
@@ -38,6 +39,7 @@ interface LeaderParts {
   readonly space: Pick<ClusterSpace, "holdsWrites">
   readonly time: Pick<TimeKeeper, "holdsCalls">
   readonly transfer: Pick<LeadershipTransfer, "isUnderWay">
+  readonly uploads: Pick<UploadHold, "holdsWrites" | "isOutage">
 }
 
 type Node = Pick<NodeState, "closing" | "floor" | "id" | "machine" | "now" | "parts" | "space" | "writes">
@@ -53,7 +55,7 @@ const advise = (remedy: string): string => `; try again later, write less, or ${
 
 /** The causes that hold all writes. */
 const listCauses = (node: Node, leader: LeaderParts): ReadonlyArray<Cause> => {
-  const { catchingUp, changes, disks, log, space, time, transfer } = leader
+  const { catchingUp, changes, disks, log, space, time, transfer, uploads } = leader
   return [
     // The successor will take them.
     { holds: () => transfer.isUnderWay || node.closing || changes.isLeaving },
@@ -61,6 +63,17 @@ const listCauses = (node: Node, leader: LeaderParts): ReadonlyArray<Cause> => {
     { holds: () => space.holdsWrites || time.holdsCalls || log.intake.isSpent },
     // The leader raises the level once its first entry is committed.
     { holds: () => !node.floor.isReached },
+    {
+      holds: () => uploads.holdsWrites,
+      refusal: {
+        reason: "bucket",
+        describe: () =>
+          "a write counts only once the bucket has it, and the leader cannot upload now; try again later. " +
+          "The backup's problem in the leader's status says why",
+        findMarginMs: (heldMs) => uploads.isOutage ? Number.POSITIVE_INFINITY : findCheckpointMargin(heldMs),
+        findRetryMs: () => 1000
+      }
+    },
     {
       holds: () => disks.holdsWrites,
       refusal: {

@@ -53,7 +53,9 @@ export const runStorms = ({ foundingOnly, ...range }) =>
 export const runBuckets = (range, hasIndexes) =>
   runSeeds(range, (seed) => simulateBucket(seed, undefined, hasIndexes), (reports) => {
     const total = (/** @type {"epochs" | "locks" | "lost"} */ name) => sum(reports.map((report) => report[name]))
-    return `${total("epochs")} epochs, ${total("locks")} locks, ${total("lost")} writes lost in takeovers`
+    const waiting = reports.filter(({ waitsForUploads }) => waitsForUploads).length
+    return `${total("epochs")} epochs, ${total("locks")} locks, ${waiting} runs that wait for uploads, ` +
+      `${total("lost")} writes lost in the takeovers of the others`
   })
 
 /** @param {Range} range */

@@ -13,6 +13,7 @@ import { calmBucket, roughBucket } from "./SimBucket.ts"
 
 export interface BucketStormReport {
   readonly kind: StormKind
+  readonly waitsForUploads: boolean
   readonly epochs: number
   readonly acknowledged: number
   readonly lost: number
@@ -59,6 +60,16 @@ const faults = {
     const victims = world.replicas.all.filter(() => random.chance(0.7))
     world.kill(victims)
     world.add(victims.length)
+  },
+  /** All replicas and their disks are lost at once: now, or as one of the next requests takes effect. */
+  killAll: (world: BucketWorld, random: Prng) => {
+    let left = random.int(0, 4)
+    world.bucket.onChange.push(() => void (--left === 0 && world.replicas.all.forEach((node) => node.crash())))
+    const until = world.replicas.now + 5 * T
+    world.replicas.until("a request", () => left <= 0 || world.replicas.now >= until, 60 * T)
+    left = -1
+    world.kill()
+    world.add(world.replicas.expect)
   },
   /** The next replica that changes the bucket is killed or closed before it hears of it. */
   endAtRequest: (world: BucketWorld, random: Prng) => {
@@ -166,7 +177,8 @@ const makeWorld = (
   kind: StormKind,
   random: Prng,
   events: number | undefined,
-  hasIndexes: boolean
+  hasIndexes: boolean,
+  hasInterval: boolean
 ): BucketWorld =>
   new BucketWorld({
     seed,
@@ -178,7 +190,7 @@ const makeWorld = (
     freshMs: T + 1,
     settings: {
       ephemeral: kind !== "volumes",
-      backupInterval: random.pick([T, T, 3 * T]),
+      backupInterval: hasInterval ? random.pick([T, T, 3 * T]) : undefined,
       replaceAfter: 5 * T,
       backupKeep: random.pick([5 * T, 30 * T, 1000 * T]),
       limits: random.chance(0.5) ? { logEntries: 8, historyRevisions: 32 } : {},
@@ -195,7 +207,7 @@ const makeWorld = (
 export const simulateBucket = (seed: number, events?: number, hasIndexes = false): BucketStormReport => {
   const random = makePrng(seed).fork("plan")
   const kind = random.pick(["orderly", "takeover", "takeover", "operator", "volumes"] as const)
-  const world = makeWorld(seed, kind, random, events, hasIndexes)
+  const world = makeWorld(seed, kind, random, events, hasIndexes, kind === "volumes" || random.chance(0.25))
   const { bucket, replicas } = world
   replicas.network.closedLinks.vary()
   const clients = new EpochClients(world, T / 6)
@@ -236,5 +248,16 @@ export const simulateBucket = (seed: number, events?: number, hasIndexes = false
   replicas.check()
   const { locks, writes: { length: acknowledged } } = clients
   const { hash } = replicas.world.timeline
-  return { kind, epochs: world.epochs.length, acknowledged, lost, locks, simulatedMs: replicas.now, counts, hash }
+  const { waitsForUploads } = world
+  return {
+    kind,
+    waitsForUploads,
+    epochs: world.epochs.length,
+    acknowledged,
+    lost,
+    locks,
+    simulatedMs: replicas.now,
+    counts,
+    hash
+  }
 }

@@ -3,6 +3,7 @@
  *
  * It checks every record (I95): the chain is never forked or emptied, and only its owner continues it. Its name
  * stays (I150), no node is wrongly taken for an old copy (I151), and a seal has all objects that it needs (I152).
+ * If writes wait for their upload, no replica applies an entry that the chain lacks (I311).
  */
 import {
   backupTo,
@@ -21,7 +22,7 @@ import {
   verifyChain
 } from "@distkv/backup/internal/testing"
 import { type Entry, MemoryStateStore, type SettingsInput, SnapshotReader } from "@distkv/core"
-import { MakeBackup, type NoteFile } from "@distkv/core/internal/simulator"
+import { MakeBackup, type NodeView, type NoteFile } from "@distkv/core/internal/simulator"
 import { Cause, Context, Effect, Exit, Stream } from "effect"
 import { ReplicaWorld, type ReplicaWorldOptions, T } from "../replicas/ReplicaWorld.ts"
 import type { SimNode } from "../world/SimNode.ts"
@@ -48,10 +49,15 @@ export class BucketWorld {
   readonly names = new Map<string, string | null>()
   /** While this is true, replicas may stop because their volumes are old. */
   hasOldVolumes = false
+  /** True while all replicas have had settings by which writes wait for their upload. */
+  waitsForUploads: boolean
+  /** The last entry of each cluster that could be restored. */
+  private readonly restorable = new Map<string | null | undefined, number>()
   private readonly notes = new Map<string, string | null>()
 
   constructor(options: ReplicaWorldOptions = {}) {
     const settings: SettingsInput = { ephemeral: true, ...options.settings }
+    this.waitsForUploads = settings.ephemeral === true && settings.backupInterval === undefined
     const leastChainBytes = recordsPerSnapshot * 32 * 1024
     this.replicas = new ReplicaWorld({
       ...options,
@@ -76,6 +82,7 @@ export class BucketWorld {
       )
     this.bucket = new SimBucket(this.replicas.world)
     this.bucket.onChange.push((change) => this.checkRecord(change))
+    this.replicas.view.onApplied = (view, { index }) => this.checkApplied(view, index)
   }
 
   get tail(): Link | undefined {
@@ -97,6 +104,7 @@ export class BucketWorld {
   /** Starts replicas. One that closes is gone with its disk; one that learns of its cluster's end is replaced. */
   add(count = 1, own: SettingsInput = {}): ReadonlyArray<SimNode> {
     const { replicas } = this
+    if (own.ephemeral === false || own.backupInterval !== undefined) this.waitsForUploads = false
     return Array.from({ length: count }, () => {
       const node = replicas.create(undefined, own)
       const { onEnd } = node
@@ -219,6 +227,13 @@ export class BucketWorld {
     }
   }
 
+  /** All that a caller sees, by a reply, a read, a watch, a job or a command of Redis, comes from applied entries. */
+  private checkApplied({ id, machine }: NodeView, index: number): void {
+    if (!this.waitsForUploads || index === 1 || (machine.membership.level ?? 0) < 6) return
+    const uploaded = this.restorable.get(this.replicas.replicas.get(id)?.disk.identity?.clusterId) ?? 0
+    if (index > uploaded) this.replicas.world.violate("I311", `${id} has applied entry ${index}, which the chain lacks`)
+  }
+
   private checkRecord({ bytes, client, key, kind }: BucketChange): void {
     const record = key.startsWith(recordsPrefix) ? decodeRecord(bytes) : null
     if (record === null || typeof record === "string") return
@@ -229,6 +244,8 @@ export class BucketWorld {
     // A late request may create a number that was pruned.
     if (link.number <= (tail?.number ?? 0)) return
     this.links.push(link)
+    const uploaded = Math.max(this.restorable.get(link.clusterId) ?? 0, link.base === null ? 0 : link.last.index)
+    this.restorable.set(link.clusterId, uploaded)
     if (this.replicas.view.nonVoters.has(client)) return fail("written with voter: false", "I229")
     if (link.previous !== (tail?.checksum ?? 0)) return fail("forked the chain")
     if (tail === undefined) return

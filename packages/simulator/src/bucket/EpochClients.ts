@@ -4,13 +4,15 @@
  * - I96: no call is served by one cluster if it began after a later cluster had answered one.
  * - I97: revisions never fall, and no two hold the lock, each by its own clock.
  * - I98: what an epoch loses is the end of its writes, and nothing if it was sealed.
+ * - I311: if writes wait for their upload, nothing is lost that a reply, a stale read or a watch has shown.
  * - I141: no key with a time to live ends early, although each start from the bucket advances the clock.
  * - I99: a restore gives exactly the state at one revision.
  */
-import { DistKv, type Entry, type LeaseId, Op } from "@distkv/core"
+import { DistKv, type Entry, type LeaseId, type ManyResult, Op, type WatchMessage } from "@distkv/core"
 import { Effect, Exit, Stream } from "effect"
 import { T } from "../replicas/ReplicaWorld.ts"
 import type { Prng } from "../world/Prng.ts"
+import type { SimNode } from "../world/SimNode.ts"
 import type { BucketWorld } from "./BucketWorld.ts"
 
 interface Write {
@@ -30,6 +32,8 @@ export class EpochClients {
   failures = 0
   private readonly world: BucketWorld
   private readonly random: Prng
+  /** The keys that a read at any node or a watch has shown. */
+  private readonly seen = new Set<string>()
   private sent = 0
   private highest = 0
   /** The latest epoch that has answered a call. */
@@ -42,6 +46,7 @@ export class EpochClients {
     this.world = world
     this.random = world.replicas.world.random.fork("clients")
     const calls = [this.write, this.write, this.read, this.lock, this.keepAlive, this.useTimedKey]
+    if (world.waitsForUploads) calls.push(this.peek, this.watch, this.writeAfterPastRead)
     const repeat = () =>
       world.replicas.world.after(this.random.exponential(everyMs), () => {
         if (this.isOver) return
@@ -55,14 +60,17 @@ export class EpochClients {
     this.world.replicas.world.violate(invariant, message)
   }
 
+  private pickNode(): SimNode | undefined {
+    const serving = this.world.replicas.all.filter(({ isPaused, services }) => services !== null && !isPaused)
+    return serving.length === 0 ? undefined : this.random.pick(serving)
+  }
+
   private call<A, E>(
     run: (kv: DistKv["Service"]) => Effect.Effect<A, E>,
     done: (value: A, clusterId: string) => void
   ): void {
-    const { replicas } = this.world
-    const serving = replicas.all.filter(({ isPaused, services }) => services !== null && !isPaused)
-    if (serving.length === 0) return
-    const node = this.random.pick(serving)
+    const node = this.pickNode()
+    if (node === undefined) return
     const [{ host }, { latestEpoch }] = [node, this]
     node.fork(DistKv.use((kv) => Effect.all([run(kv), kv.status])))?.addObserver((exit) => {
       if (!Exit.isSuccess(exit) || host?.isDead !== false) return void this.failures++
@@ -76,9 +84,42 @@ export class EpochClients {
     })
   }
 
-  private readonly write = (): void => {
+  private readonly write = (): void => this.writeBy((kv, key) => kv.set(key, key))
+
+  /** Its replay needs a snapshot with the history. */
+  private readonly writeAfterPastRead = (): void => {
+    const atRevision = this.writes.at(-this.random.int(1, 8))?.revision
+    if (atRevision === undefined || this.random.chance(0.8)) return
+    this.writeBy((kv, key) => kv.txn({ then: [Op.get("lock", { atRevision }), Op.set(key, key)] }))
+  }
+
+  private readonly peek = (): void => {
+    const keys = [0, 1, 2, 3].map((back) => `w/${this.sent - back}`)
+    const note = ({ entries }: ManyResult): void => entries.forEach((entry) => entry && this.seen.add(entry.key))
+    this.callUnordered((kv) => Effect.map(kv.getMany(keys, { consistency: "stale" }), note))
+  }
+
+  private readonly watch = (): void => {
+    const note = (message: WatchMessage): void => {
+      for (const event of message._tag === "Changes" ? message.events : []) {
+        if (event._tag === "Put") this.seen.add(event.entry.key)
+      }
+    }
+    this.callUnordered((kv) =>
+      Effect.timeout(Stream.runForEach(kv.watch({ prefix: "w/" }), (message) => Effect.succeed(note(message))), T)
+    )
+  }
+
+  /** For calls that an earlier epoch may still serve. */
+  private callUnordered(run: (kv: DistKv["Service"]) => Effect.Effect<void, unknown>): void {
+    this.pickNode()?.fork(Effect.ignore(DistKv.use(run)))
+  }
+
+  private writeBy(
+    run: (kv: DistKv["Service"], key: string) => Effect.Effect<{ readonly revision: number }, unknown>
+  ): void {
     const [key, { highest }] = [`w/${++this.sent}`, this]
-    this.call((kv) => kv.set(key, key), ({ revision }, clusterId) => {
+    this.call((kv) => run(kv, key), ({ revision }, clusterId) => {
       if (revision <= highest) this.violate("I97", `${key} has got revision ${revision} after ${highest}`)
       this.highest = Math.max(this.highest, revision)
       this.writes.push({ key, revision, clusterId, at: this.world.replicas.now })
@@ -141,6 +182,8 @@ export class EpochClients {
     )
     const keys = new Set(stored.map(({ key }): string => key))
     const lost = this.writes.filter(({ key }) => !keys.has(key))
+    const missing = [...lost.map(({ key }) => key), ...this.seen].find((key) => !keys.has(key))
+    if (world.waitsForUploads && missing !== undefined) this.violate("I311", `${missing} was seen, and is lost`)
     for (const { clusterId, key, revision } of lost) {
       const { moment, standing } = world.links.findLast((link) => link.clusterId === clusterId)!
       const isEnd = revision > moment.revision && clusterId !== world.tail!.clusterId

@@ -40,6 +40,7 @@ export class ReplicaView extends GlobalView {
   readonly fleeting = new Set<string>()
   /** Called when a leader has appended a change of its own. */
   onChange: (view: NodeView) => void = () => {}
+  onApplied: (view: NodeView, entry: LogEntry) => void = () => {}
   private readonly options: ReplicaViewOptions
   private first: string | null = null
   private readonly before = new Map<NodeId, Membership>()
@@ -69,6 +70,7 @@ export class ReplicaView extends GlobalView {
   }
 
   override appliedEntry(view: NodeView, entry: LogEntry, outcome: Outcome): void {
+    this.onApplied(view, entry)
     if (this.options.checksRaft) super.appliedEntry(view, entry, outcome)
   }
 

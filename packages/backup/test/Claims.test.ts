@@ -3,7 +3,7 @@ import { BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { recordsPrefix } from "../src/chain/Chain.ts"
 import { aboveLostWrites } from "../src/Epoch.ts"
-import { write } from "./worlds.ts"
+import { lossy, write } from "./worlds.ts"
 
 const hourMs = 3_600_000
 
@@ -40,7 +40,11 @@ const declareDeadDuringAttempt = (world: BucketWorld): void => {
 for (const [who, own] of [["replicas", {}], ["nodes without peers", { start: "bootstrap" }]] as const) {
   it(`${who} with ever slower clocks begin above clusters that have left only their claims`, () => {
     let wallOffsetMs = 10 * hourMs
-    const world = new BucketWorld({ expect: 1, clocks: () => ({ wallOffsetMs: wallOffsetMs -= hourMs }) })
+    const world = new BucketWorld({
+      expect: 1,
+      settings: lossy,
+      clocks: () => ({ wallOffsetMs: wallOffsetMs -= hourMs })
+    })
     let before = 0
     for (let epoch = 0; epoch < 4; epoch++) {
       const records = world.links.length

@@ -4,7 +4,7 @@ import { assert, describe, it } from "@effect/vitest"
 import { Cause, Effect, Exit } from "effect"
 import { numberOf } from "../src/chain/Chain.ts"
 import { Silence } from "../src/Silence.ts"
-import { backedUp, backupOf, isServed, keysOf, leaderOf, restoredKeys, write } from "./worlds.ts"
+import { backedUp, backupOf, isServed, keysOf, leaderOf, lossy, restoredKeys, write } from "./worlds.ts"
 
 const takeoverAfter = 8 * T
 const quickly = { timeout: T }
@@ -159,7 +159,7 @@ describe("empty replicas", () => {
 
 describe("with takeoverAfter", () => {
   it("a cluster without its bucket stops writes, reads and keep-alives in time, and serves again with it", () => {
-    const world = backedUp({ takeoverAfter, clockDrift: 0.01 }, 1)
+    const world = backedUp({ ...lossy, takeoverAfter, clockDrift: 0.01 }, 1)
     const id = leaderOf(world)
     const lease = world.replicas.call(id, (kv) => kv.leases.grant({ ttl: 60 * T })).id
     const serves = () => [
@@ -189,7 +189,7 @@ describe("with takeoverAfter", () => {
   })
 
   it("no lease is granted until the longest one of the lost writes is over", () => {
-    const world = backedUp({ takeoverAfter })
+    const world = backedUp({ ...lossy, takeoverAfter })
     const ttl = 30 * T
     world.replicas.call(
       leaderOf(world),
@@ -207,7 +207,7 @@ describe("with takeoverAfter", () => {
   })
 
   it("the wait for lost leases also holds if the restored state has none", () => {
-    const world = backedUp({ takeoverAfter })
+    const world = backedUp({ ...lossy, takeoverAfter })
     const ttl = 30 * T
     const grant = () => world.replicas.call(leaderOf(world), (kv) => kv.leases.grant({ ttl })).id
     const first = grant()
@@ -232,7 +232,7 @@ describe("with takeoverAfter", () => {
   })
 
   it("a grant that is longer than the chain knows waits for the bucket", () => {
-    const world = backedUp({ takeoverAfter })
+    const world = backedUp({ ...lossy, takeoverAfter })
     const grant = (ttl: number) => isServed(world, leaderOf(world), (kv) => kv.leases.grant({ ttl }, quickly))
     assert.isTrue(grant(10 * T))
     world.bucket.isAway = true
@@ -252,7 +252,8 @@ describe("with takeoverAfter", () => {
     const world = backedUp({ takeoverAfter })
     const { all } = world.replicas
     world.replicas.network.partition(...all.map(({ id }) => [id]))
-    world.replicas.run(6 * T)
+    // The silence so far, the 3 s that a pause counts, and the slowest election stay below takeoverAfter.
+    world.replicas.run(5 * T)
     for (const node of all) node.pause()
     world.replicas.run(10 * takeoverAfter)
     world.replicas.network.heal()
@@ -292,7 +293,7 @@ it.each([{}, { start: "bootstrap" } as const])(
   "a node with %o begins above a cluster that has left no snapshot",
   (own) => {
     let wallOffsetMs = 10_000 * T
-    const world = new BucketWorld({ expect: 1, clocks: () => ({ wallOffsetMs: wallOffsetMs /= 2 }) })
+    const world = new BucketWorld({ expect: 1, settings: lossy, clocks: () => ({ wallOffsetMs: wallOffsetMs /= 2 }) })
     world.bucket.script = ({ key }) =>
       key.startsWith("snapshots/") ? { arrivalsMs: [], end: { _tag: "Silence" } } : undefined
     world.add()

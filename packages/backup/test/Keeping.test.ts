@@ -4,7 +4,7 @@ import { type BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { Effect } from "effect"
 import { recordKey } from "../src/chain/Chain.ts"
-import { backedUp, keysOf, leaderOf, logOf, restoredKeys, wallClock, write, writeFor } from "./worlds.ts"
+import { backedUp, keysOf, leaderOf, logOf, lossy, restoredKeys, wallClock, write, writeFor } from "./worlds.ts"
 
 const losses: ReadonlyArray<[string, (world: BucketWorld) => ReadonlyArray<string>]> = [
   ["its snapshot", ({ bucket }) => bucket.keys("snapshots/")],
@@ -59,10 +59,10 @@ it.each(["idle", "busy"])("a deleted value leaves the bucket of a store that is 
   assert.deepStrictEqual(restoredKeys(world), keysOf(world))
 })
 
-it.each(["after a snapshot", "during an upload", "before the close"])(
-  "a write that reads the past %s is restored",
-  (when) => {
-    const world = backedUp({}, 1)
+it.each(["after a snapshot", "during an upload", "before the close"].flatMap((when) => [{ when }, { when, ...lossy }]))(
+  "a write that reads the past is restored: %o",
+  ({ when, ...settings }) => {
+    const world = backedUp(settings, 1)
     const atRevision = write(world, "b")
     let isUploading = false
     world.bucket.script = ({ key, kind }) => {

@@ -4,7 +4,7 @@ import { acquireSharedLease } from "@distkv/core/internal/simulator"
 import { type BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect, Exit } from "effect"
-import { backedUp, isServed, keysOf, leaderOf, withoutSnapshot } from "./worlds.ts"
+import { backedUp, isServed, keysOf, leaderOf, lossy, withoutSnapshot } from "./worlds.ts"
 
 const takeoverAfter = 8 * T
 const hour = 3600 * T
@@ -88,9 +88,9 @@ describe("a start from the bucket", () => {
   })
 })
 
-describe("after a takeover", () => {
+describe("after a takeover with backupInterval", () => {
   it.each(["leader", "follower"])("a long lock that the %s has just granted is held, and others wait 30 s", (role) => {
-    const world = backedUp({ takeoverAfter })
+    const world = backedUp({ ...lossy, takeoverAfter })
     const { id } = world.replicas.all.find((node) => (node.id === leaderOf(world)) === (role === "leader"))!
     const began = world.replicas.now
     const lease = world.replicas.call(id, hold("import", hour))
@@ -107,7 +107,7 @@ describe("after a takeover", () => {
   })
 
   it("a short lock beside a long one stays for its ttl, and cannot be renewed", () => {
-    const world = backedUp({ takeoverAfter }, 1)
+    const world = backedUp({ ...lossy, takeoverAfter }, 1)
     const short = call(world, hold("first", 10 * T))
     call(world, hold("second", hour))
     world.kill()
@@ -119,7 +119,7 @@ describe("after a takeover", () => {
   })
 
   it("a chain without that rule makes locks wait for its longest lease, also after a second takeover, but no worker", () => {
-    const world = backedUp({}, 1)
+    const world = backedUp(lossy, 1)
     call(world, hold("import", hour))
     world.replicas.run(2 * T)
     world.kill()
@@ -138,8 +138,8 @@ describe("after a takeover", () => {
   })
 })
 
-it("with takeoverAfter, a long lock is not acknowledged while the bucket is away, but a short one is", () => {
-  const world = backedUp({ takeoverAfter: 60 * T }, 1)
+it("with backupInterval and takeoverAfter, a long lock is not acknowledged while the bucket is away, but a short one is", () => {
+  const world = backedUp({ ...lossy, takeoverAfter: 60 * T }, 1)
   call(world, hold("first", hour))
   world.bucket.isAway = true
   assert.isTrue(mayLock(world))

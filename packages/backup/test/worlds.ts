@@ -5,6 +5,9 @@ import { BucketWorld, T } from "@distkv/simulator/internal"
 import { Exit } from "effect"
 import { snapshotsPrefix } from "../src/chain/Parts.ts"
 
+/** With these settings, no write waits for its upload. */
+export const lossy: SettingsInput = { backupInterval: T }
+
 /** A whole cluster whose bucket has the key `a`. */
 export const backedUp = (settings: SettingsInput = {}, count = 3): BucketWorld => {
   const world = new BucketWorld({ settings, expect: count })
@@ -54,7 +57,7 @@ export const writeFor = (world: BucketWorld, seconds: number, prefix = "k"): voi
 
 /** A cluster that serves, but whose first snapshot does not arrive until the bucket's script is replaced. */
 export const withoutSnapshot = (settings: SettingsInput, count: number): BucketWorld => {
-  const world = new BucketWorld({ settings, expect: count })
+  const world = new BucketWorld({ settings: { ...lossy, ...settings }, expect: count })
   world.bucket.script = ({ key, kind }) =>
     kind === "create" && key.startsWith(snapshotsPrefix) ? { arrivalsMs: [], end: { _tag: "Silence" } } : undefined
   world.add(count)

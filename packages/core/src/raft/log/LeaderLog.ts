@@ -141,7 +141,7 @@ export class LeaderLog {
       writes.refuse(write, new Overloaded({ message, reason: "takeover", retryAfterMs: 500 }))
       return false
     }
-    const verdict = permit.allowsLease(ttl) && mayServe(this.node) ? this.uploads.checkHistory(write.record) : "wait"
+    const verdict = permit.allowsLease(ttl) && mayServe(this.node) ? this.uploads.checkHistory(write) : "wait"
     if (verdict === "go") return true
     if (verdict === "wait") writes.park(write)
     else writes.refuse(write, verdict)

@@ -17,6 +17,7 @@ import type { PromotionCheck } from "../membership/PromotionCheck.ts"
 import { readNote } from "../notes/Notes.ts"
 import type { NoteWriter } from "../notes/NoteWriter.ts"
 import type { NodeState } from "../roles/NodeState.ts"
+import type { PendingWrite } from "../writes/PendingWrite.ts"
 
 /** New writes stay out of the log once entries have waited this long for their upload, … */
 const slowMs = 2000
@@ -82,10 +83,11 @@ export class UploadHold {
    * A write that reads the history needs a snapshot with that history before it in the chain. Returns "wait" while that
    * may come soon.
    */
-  checkHistory(record: Uint8Array): "go" | "wait" | Overloaded {
-    const { now, parts: { permit } } = this.node
+  checkHistory({ deadline, record }: PendingWrite): "go" | "wait" | Overloaded {
+    const { now, parts: { permit }, writes } = this.node
     if (!this.isOn || permit === undefined || findOldestRead(record) >= permit.historyFrom) return "go"
-    if (now - (permit.historyWantedAt ??= now) < historyWaitMs) return "wait"
+    const isAlone = writes.count <= 1 && deadline - now > historyWaitMs
+    if (now - (permit.historyWantedAt ??= now) < historyWaitMs || isAlone) return "wait"
     const message =
       "this txn writes and reads the history, which is being uploaded to the bucket first; try again later"
     return new Overloaded({ message, reason: "bucket", retryAfterMs: 1000 })

@@ -256,7 +256,6 @@ describe("the requests", () => {
 it("a paused leader acknowledges no write whose record has got a pruned number", () => {
   const world = backedUp({ backupKeep: 2 * T }, 1)
   const [old] = world.replicas.all
-  write(world, "b")
   const next = recordKey(world.tail!.number + 1)
   old!.pause()
   world.hidden = new Set([old!.id])
@@ -266,7 +265,6 @@ it("a paused leader acknowledges no write whose record has got a pruned number",
   for (let n = 0; world.bucket.objects.has(next); n++) {
     world.replicas.call(fresh!.id, (kv) => Effect.delay(kv.set("c", String(n)), T))
   }
-  // Its first request is the record of the write, and not a look at the chain.
   old!.resume()
   assert.isFalse(isServed(world, old!.id, (kv) => kv.set("lost", "", { timeout: T })))
 })
@@ -277,6 +275,7 @@ it("a restore finds the last write by its time", () => {
   write(world, "b")
   world.replicas.run(2 * T)
   const at = wallClock(world)
+  assert.deepStrictEqual(restoredKeys(world, { at }), ["a", "b"])
   world.replicas.run(30 * T)
   write(world, "c")
   assert.deepStrictEqual([restoredKeys(world, { at }), restoredKeys(world)], [["a", "b"], ["a", "b", "c"]])

@@ -21,7 +21,9 @@ import { Replayer } from "./replication/Replayer.ts"
 import { Succession } from "./replication/Succession.ts"
 import type { EngineStats } from "./state/EngineOptions.ts"
 
-export interface ReplicaOptions extends JournalSizes, MemoryOptions, Pick<Parts, "findBackend" | "findInstantReads"> {
+export interface ReplicaOptions
+  extends JournalSizes, MemoryOptions, Pick<Parts, "findBackend" | "findInstantReads" | "readLevel">
+{
   readonly channels: Channels
   readonly run: CallRunner
   /** That of the node which runs now. Undefined while the service is not a node's own. */

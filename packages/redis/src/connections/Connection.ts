@@ -24,6 +24,7 @@ import * as Limits from "./Limits.ts"
 import { isNamed, type Permit, splitLogin } from "./Login.ts"
 import { Patience, patienceMs } from "./Patience.ts"
 import { RemoteClient } from "./RemoteClient.ts"
+import { notKept } from "./Subscribers.ts"
 
 /** Why requests find no owner. */
 export interface Outage {
@@ -135,6 +136,9 @@ export class Connection {
   takeOutput(output: Output<Text>, messages: ReadonlyArray<Piece> = []): void {
     if (this.#phase === "closed") return
     if (output.close === "now") return this.expel(Limits.describeUnread(this.#host.budget.clientBytes))
+    if (output.hasGap === true && !this.remote.hasGap) {
+      this.#host.closures.report(this.#socket.addresses.address, notKept)
+    }
     this.remote.takeOutput(output)
     this.#patience.beginWait()
     const passed = this.remote.hasGap ? { ...output, published: undefined } : output

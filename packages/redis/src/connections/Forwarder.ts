@@ -24,7 +24,7 @@ import type { ClientSocket, ConnectionHost } from "./ConnectionHost.ts"
 import { Crowding } from "./Crowding.ts"
 import { maxConnections, maxConnectionsBeforeLogin } from "./Limits.ts"
 import { OwnerChannel } from "./OwnerChannel.ts"
-import { leftBehind, Subscribers } from "./Subscribers.ts"
+import { Subscribers } from "./Subscribers.ts"
 
 /** A longer time between two checks was a pause of this process, and is no outage. */
 const longestCheckMs = 1000
@@ -210,6 +210,8 @@ export class Forwarder {
         return this.#connections.get(message.id)?.takeOutput(message, published)
       case "Published":
         return this.#delivered.update(message.ids)
+      case "Position":
+        return this.#subscribers.takePosition(message)
       case "Hold":
         return this.#connections.get(message.id)?.hold(message)
       case "Welcome":
@@ -217,7 +219,7 @@ export class Forwarder {
       case "Roster":
         return void (this.#subscribers.roster = message)
       case "Gap":
-        return this.#closeSubscribers(leftBehind)
+        return this.#closeSubscribers(this.#subscribers.gapIfLate)
       case "Registration":
         return this.#takeRegistration(channel, message)
       case "Goodbye":
@@ -229,11 +231,11 @@ export class Forwarder {
 
   #join(channel: Channel, welcome: Welcome): void {
     const { clusterId, isGathering = false } = welcome
-    const { gapAtCrash, roster } = this.#subscribers
+    if (this.#run !== null && this.#run.clusterId !== clusterId) this.#endRun()
+    const { gapAtCrash, position, roster } = this.#subscribers
     const gap = this.#subscribers.findGap(welcome)
     this.#closeSubscribers(gap)
     if (isGathering && roster !== null) channel.send(encodePacket([roster]))
-    if (this.#run?.clusterId !== clusterId) this.#run = null
     // The ids of clients are random and never repeat, so one of them serves as that of the run.
     const { id: run, isRegistered } = this.#run ??= {
       id: (this.#nextId++).toString(36),
@@ -249,7 +251,7 @@ export class Forwarder {
     this.#current.takesRequests = isRegistered
     this.awaitsWelcome = false
     const { budget: { clientBytes }, outageTimeoutMs } = this.#host
-    const offers = { ...announced.hello, delivered: this.#delivered.list() }
+    const offers = { ...announced.hello, delivered: this.#delivered.list(), position, isLocal: channel.isLoopback }
     const keepsSubscribers = gap === null && gapAtCrash === null
     this.post({ _tag: "Hello", run, isRegistered, outageTimeoutMs, clientBytes, keepsSubscribers, ...offers })
     for (const connection of this.#connections.values()) connection.joinOwner()
@@ -257,13 +259,18 @@ export class Forwarder {
 
   #takeRegistration(channel: Channel, { outcome }: Registration): void {
     if (outcome === "unknown") {
-      this.#run = null
       this.#loseOwner(true)
+      this.#endRun()
       return channel.close()
     }
     this.#run!.isRegistered = outcome === "registered"
     this.#current!.takesRequests = true
     for (const { remote } of this.#connections.values()) remote.send()
+  }
+
+  #endRun(): void {
+    this.#run = null
+    this.#closeSubscribers(this.#subscribers.loseJournal())
   }
 
   #loseOwner(isOrderly: boolean): void {

@@ -13,6 +13,7 @@ import type { Request } from "../protocol/Bytes.ts"
 import type { Room } from "../state/Capacity.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
 import type { EngineStats, KeyTotals } from "../state/EngineOptions.ts"
+import type { MessageKeeper } from "../state/MessageKeeper.ts"
 
 /** The keys and scripts as they were at `startImage`, whatever has been executed or applied since. */
 export interface Image {
@@ -71,9 +72,13 @@ export interface Engine {
   readonly runs: Pick<RunTable, "all" | "bytes">
   changeRuns(change: RunChange): void
 
+  readonly messages: Pick<MessageKeeper, "beginBatch" | "bytes" | "endBatch" | "isInterrupted" | "kept" | "position">
+  /** Gives these clients their stored messages after that number. Returns those that have missed one which is gone. */
+  redeliver(clients: ReadonlySet<number>, position: number): ReadonlySet<number>
+
   /** Roughly the size of what `takeEffects` would return. It is 0 only if there is nothing. */
   readonly pendingBytes: number
-  /** The changes of keys, scripts and runs since the last call, if any. They begin with their format's version. */
+  /** The changes of all that is replicated since the last call, if any. They begin with their format's version. */
   takeEffects(): Uint8Array | undefined
   /**
    * Applies one whole result of `takeEffects` or `Image.next`, while no client is connected. Throws `InvalidEffects` if

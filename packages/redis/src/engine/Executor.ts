@@ -12,15 +12,19 @@ import type { ClientState, StateChange } from "../state/ClientState.ts"
 import { Wait } from "../state/Command.ts"
 import { describeFlush } from "../state/describeFlush.ts"
 import type { EngineHost, EngineOptions, EngineStats, KeyTotals } from "../state/EngineOptions.ts"
+import type { MessageKeeper } from "../state/MessageKeeper.ts"
 import { ServerState } from "../state/ServerState.ts"
 import { restoreClient, saveClient, takeStateChange } from "./ClientTransfer.ts"
 import { dispatch } from "./Dispatch.ts"
 import { EarlyReads } from "./EarlyReads.ts"
 import type { DiskLimit, Engine, Image } from "./Engine.ts"
+import { redeliver } from "./redeliver.ts"
 
 const expiriesPerTick = 1000
 /** Expired keys that nobody reads are deleted only this often, because each time takes a commit. */
 const sweepMs = 250
+/** More than the note takes that a full disk keeps no messages, together with the key of its piece. */
+const noteBytes = 128
 
 class DiskFull extends Error {
   override readonly message =
@@ -67,6 +71,14 @@ class Executor implements Engine {
 
   get runs(): RunTable {
     return this.server.keyspace.runs
+  }
+
+  get messages(): MessageKeeper {
+    return this.server.messages
+  }
+
+  redeliver(clients: ReadonlySet<number>, position: number): ReadonlySet<number> {
+    return redeliver(this.server, clients, position)
   }
 
   limitKeys(maxMemory: number | undefined, room: Room): void {
@@ -138,7 +150,7 @@ class Executor implements Engine {
       const result = dispatch(client, request, this.diskLimit !== null)
       if (!keyspace.uncommitted.isTouched && !(result instanceof Wait)) return result
       keyspace.discardChanges()
-      subscriptions.takeDeliveries()
+      subscriptions.discardAll()
       return undefined
     })
     keyspace.expiredKeys = expiredKeys
@@ -165,6 +177,7 @@ class Executor implements Engine {
     timeLimit.restart()
     if (this.nextSweepAt <= now && deleteExpired(keyspace, expiriesPerTick) < expiriesPerTick) this.sweptAt = now
     this.keepChanges()
+    this.messages.endRequest()
     for (const { bytes, client } of subscriptions.takeDeliveries()) this.host.push(client.id, bytes, true)
     this.settle()
   }
@@ -245,8 +258,7 @@ class Executor implements Engine {
       if (this.isDiskFull) this.fitChanges(client, keyspace.expiredKeys - expiredKeys)
     } catch (error) {
       keyspace.discardChanges()
-      subscriptions.discardEvents()
-      subscriptions.takeDeliveries()
+      subscriptions.discardAll()
       client.db = db
       client.protocol = protocol
       output = encodeReply(this.report(client, error), protocol)
@@ -257,11 +269,14 @@ class Executor implements Engine {
     this.keepChanges()
     if (typeof output === "string") activity.counters.outputBytes += output.length
     const deliveries = subscriptions.takeDeliveries()
-    if (deliveries.length === 0) return output
+    const isKept = this.messages.endRequest()
+    if (deliveries.length === 0 && !isKept) return output
     const isPublish = client.lastCommand === "publish" || client.lastCommand === "spublish"
     for (const one of deliveries) this.host.push(one.client.id, one.bytes, one.isEvent || this.hasWritten)
     // If it ran again, a script or transaction might change a key, and so deliver its messages twice.
     this.hasWritten ||= !isPublish && !this.isDiskFull && deliveries.some(({ isEvent }) => !isEvent)
+    // If it ran again, the journal would have its messages twice.
+    this.hasWritten ||= isKept && !this.isDiskFull
     return output
   }
 
@@ -271,6 +286,7 @@ class Executor implements Engine {
    */
   private fitChanges({ lastCommand }: Client, expired: number): void {
     const { keyspace } = this.server
+    if (this.messages.hasPublished && this.pendingBytes + noteBytes > this.diskLimit!.bytes) throw new DiskFull()
     const { count, effectBytes, pendingBefore, scriptCount } = keyspace.changes
     if (count === 0 || pendingBefore + effectBytes <= this.diskLimit!.bytes) return
     keyspace.expiredKeys -= expired

@@ -7,8 +7,8 @@ import type { Bytes, Request } from "../protocol/Bytes.ts"
 import { largestBudget } from "../protocol/MemoryBudget.ts"
 import type { ClientState, StateChange } from "../state/ClientState.ts"
 import type { EngineHost, EngineOptions, Writer } from "../state/EngineOptions.ts"
-import { type BatchOutput, Outbox } from "./Outbox.ts"
-import { resumeState, ServedClient, ServedReplica } from "./ServedClient.ts"
+import { type BatchOutput, Outbox, type Outputs, post } from "./Outbox.ts"
+import { haveSameSubscriptions, resumeState, ServedClient, ServedReplica } from "./ServedClient.ts"
 import { ServedRuns } from "./ServedRuns.ts"
 import { type OutputKind, weigh } from "./UnreadOutput.ts"
 
@@ -35,6 +35,8 @@ export class Clients implements Omit<EngineHost, "log"> {
   readonly #resumed = new Set<ServedClient>()
   /** The clients whose state the last batch may have changed. */
   #changed: ReadonlyMap<ServedClient, unknown> = noChanges
+  /** True if a message of this batch comes from another replica than the owner's own, or goes to one. */
+  #hasRemoteMessages = false
 
   constructor(engine: () => Engine, { budget = largestBudget }: Pick<EngineOptions, "budget">) {
     this.#engine = engine
@@ -84,6 +86,16 @@ export class Clients implements Omit<EngineHost, "log"> {
     else if (message._tag === "End") client.input = message.hasLeft === true ? "left" : "ended"
     else client.replica.backlog.remove(client.unread, message.bytes)
     this.#schedule(client)
+  }
+
+  /** Gives the subscribers of the replicas that have just come the messages that they have missed. */
+  catchUp(): void {
+    for (const { hello, returned } of this.#replicas.values()) {
+      if (returned.size === 0) continue
+      const ids = new Set(Array.from(returned, ({ id }) => id))
+      for (const id of this.#engine().redeliver(ids, hello.position!)) this.#noteGap(this.#byId.get(id)!)
+      returned.clear()
+    }
   }
 
   /** Executes one request of each ready client in turn, while `goesOn` returns true after it. */
@@ -142,6 +154,7 @@ export class Clients implements Omit<EngineHost, "log"> {
   push(id: number, bytes: Bytes, isOfChange: boolean): void {
     const client = this.#byId.get(id)!
     const { backlog, published } = client.replica
+    this.#hasRemoteMessages ||= !client.replica.hello.isLocal || !this.#running?.replica.hello.isLocal
     if (client.hasGap) return
     if (client.close === "now" || client.unread.bytes >= backlog.maxUnreadBytes) return this.#close(client, "now")
     if (!isOfChange && !this.#running!.publishesTo(client.replica)) return
@@ -158,7 +171,10 @@ export class Clients implements Omit<EngineHost, "log"> {
   /** Ends a batch. */
   takeOutput(): BatchOutput {
     this.#running = undefined
-    return this.outbox.take(this.#changed = this.#takeStateChanges(), this.#engine().pendingBytes)
+    this.#storeMessages()
+    const output = this.outbox.take(this.#changed = this.#takeStateChanges(), this.#engine().pendingBytes)
+    this.#tellPositions(output.outputs)
+    return output
   }
 
   dropChannel(channel: number): void {
@@ -196,6 +212,11 @@ export class Clients implements Omit<EngineHost, "log"> {
     this.#byId.set(id, client)
     replica.clients.add(client)
     this.#engine().connect(id, state, now)
+    if ((replica.hello.position ?? Infinity) < this.#engine().messages.position && !client.hasGap) {
+      // The journal does not tell which of the missed messages came before a change of the subscriptions.
+      if (stored !== undefined && !haveSameSubscriptions(known, state)) this.#noteGap(client)
+      else if (isSubscribed(state)) replica.returned.add(client)
+    }
     if (stored === undefined) return
     const first = stored.replies.findIndex(({ from }) => from === answered)
     // The replies did not fit, and only a closed connection says that the outcome is unknown.
@@ -204,6 +225,30 @@ export class Clients implements Omit<EngineHost, "log"> {
     for (const { text } of stored.replies.slice(first)) this.#write(client, text)
     this.#resumed.add(client)
     this.outbox.add(client)
+  }
+
+  #noteGap(client: ServedClient): void {
+    client.hasGap = true
+    this.outbox.add(client)
+  }
+
+  /** Messages that stay within the owner's replica arrive with their replies or not at all, and need no commit. */
+  #storeMessages(): void {
+    const { messages, pendingBytes } = this.#engine()
+    const mustStore = pendingBytes > 0 || this.#hasRemoteMessages || messages.kept !== "heard"
+    if (!mustStore && messages.bytes > 0) this.outbox.cancelWrites()
+    messages.endBatch(mustStore)
+    this.#hasRemoteMessages = false
+  }
+
+  #tellPositions(outputs: Outputs): void {
+    const { isInterrupted, kept, position } = this.#engine().messages
+    if (kept === "none") return
+    for (const replica of this.#replicas.values()) {
+      if (this.runs.isRefused(replica.channel)) continue
+      const news = replica.tellPosition(position, !isInterrupted && this.runs.isRegistered(replica.channel))
+      if (news !== undefined) post(outputs, replica, news)
+    }
   }
 
   #takeStateChanges(): ReadonlyMap<ServedClient, StateChange> {
@@ -259,6 +304,7 @@ export class Clients implements Omit<EngineHost, "log"> {
   #remove(client: ServedClient): void {
     if (!client.replica.clients.delete(client)) return
     client.replica.backlog.remove(client.unread, Infinity)
+    client.replica.returned.delete(client)
     this.#byId.delete(client.id)
     this.#ready.delete(client)
     this.#heldBack.delete(client)

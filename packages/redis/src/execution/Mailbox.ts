@@ -41,12 +41,13 @@ const takePackets = (fields: SharedFields): Answers["packets"] => {
 
 const putConditions = (
   fields: SharedFields,
-  { diskLimit, maxMemory, time, voters }: Conditions
+  { diskLimit, keepsMessages, maxMemory, time, voters }: Conditions
 ): void => {
   fields.put(time)
   fields.put(voters)
   fields.put(diskLimit?.bytes ?? absent)
   fields.put(maxMemory ?? absent)
+  fields.put(+(keepsMessages === true))
 }
 
 const takeConditions = (fields: SharedFields): Conditions => {
@@ -55,7 +56,8 @@ const takeConditions = (fields: SharedFields): Conditions => {
   const bytes = fields.take()
   const limit = fields.take()
   const maxMemory = limit === absent ? undefined : limit
-  return { diskLimit: bytes === absent ? null : { bytes }, maxMemory, time, voters }
+  const keepsMessages = fields.take() === 1
+  return { diskLimit: bytes === absent ? null : { bytes }, keepsMessages, maxMemory, time, voters }
 }
 
 const putAnswers = (fields: SharedFields, { packets, readers }: Answers): void => {

@@ -8,7 +8,7 @@
  */
 import type { ToReplica } from "../forwarding/Messages.ts"
 import type { StateChange } from "../state/ClientState.ts"
-import type { ServedClient } from "./ServedClient.ts"
+import type { ServedClient, ServedReplica } from "./ServedClient.ts"
 import type { ServedRuns } from "./ServedRuns.ts"
 
 /** The messages for each channel. */
@@ -25,7 +25,7 @@ const leastSavedBytes = 4096
 
 const unchanged: StateChange = {}
 
-const post = (outputs: Outputs, { replica: { channel } }: ServedClient, message: ToReplica): void => {
+export const post = (outputs: Outputs, { channel }: ServedReplica, message: ToReplica): void => {
   const messages = outputs.get(channel)
   if (messages === undefined) outputs.set(channel, [message])
   else messages.push(message)
@@ -78,7 +78,7 @@ export class Outbox {
       if (client.replies.endBatch(false) !== undefined) {
         throw new Error("The reply to a write must wait for its commit")
       }
-      post(early, client, this.#takeOutput(client, undefined, true))
+      post(early, client.replica, this.#takeOutput(client, undefined, true))
     }
     this.bytes = 0
     return early
@@ -98,15 +98,20 @@ export class Outbox {
       if (written !== undefined && holders?.has(client) === true) {
         const { text } = written.replies.at(-1)!
         const reference = this.#runs.storeReference(channel, written)
-        post(holds, client, { _tag: "Hold", id: client.id, reference, texts: [text] })
+        post(holds, client.replica, { _tag: "Hold", id: client.id, reference, texts: [text] })
         client.text = reference + client.text.slice(text.length)
       } else if (written !== undefined) this.#runs.store(channel, written)
-      if (published.hasAny) post(outputs, client, published.take((id) => this.#runs.mayBeRepeated(id)))
-      post(outputs, client, this.#takeOutput(client, state, undefined))
+      if (published.hasAny) post(outputs, client.replica, published.take((id) => this.#runs.mayBeRepeated(id)))
+      post(outputs, client.replica, this.#takeOutput(client, state, undefined))
       this.postpone(client)
     }
     this.bytes = 0
     return { early, holds, outputs }
+  }
+
+  /** No reply of this batch is to be stored. */
+  cancelWrites(): void {
+    for (const { replies } of this.#withOutput) replies.cancelWrite()
   }
 
   clear(): void {

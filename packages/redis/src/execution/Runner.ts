@@ -39,6 +39,8 @@ export interface Conditions {
   readonly time: number
   readonly voters: number
   readonly maxMemory?: number | undefined
+  /** All members can read messages in the journal. */
+  readonly keepsMessages?: boolean | undefined
 }
 
 export interface RunnerStats extends EngineStats, Pick<Room, "bytesPerMs"> {
@@ -145,7 +147,8 @@ export class Runner {
     }
   }
 
-  runBatch(inputs: ReadonlyArray<Input>, { diskLimit, maxMemory, time: now, voters }: Conditions): Batch {
+  runBatch(inputs: ReadonlyArray<Input>, conditions: Conditions): Batch {
+    const { diskLimit, keepsMessages, maxMemory, time: now, voters } = conditions
     const { elapsedMs, monotonicMs } = this.#options
     const engine = this.#engine
     const clients = this.#clients
@@ -158,12 +161,16 @@ export class Runner {
     engine.setVoters(voters)
     engine.limitKeys(maxMemory, this.#findRoom())
     clients.runs.register()
+    const kept = keepsMessages !== true ? "none" : clients.runs.isAnyAway ? "all" : "heard"
+    engine.messages.beginBatch(kept, (diskLimit?.bytes ?? Infinity) < Infinity)
+    clients.catchUp()
     if (engine.nextTickAt() <= now) engine.tick(now)
     const end = monotonicMs() + batchMs
     clients.execute(readTime, (request, channel) => {
-      const name = request[0]
-      if (!isNamed(name, "publish") && !isNamed(name, "ping") && !isNamed(name, "spublish")) readers.add(channel)
-      return engine.pendingBytes < batchEffectBytes && clients.outbox.bytes < batchOutputBytes && monotonicMs() < end
+      // `PUBLISH` reads the subscriptions, which another owner may have by now.
+      if (!isNamed(request[0], "ping")) readers.add(channel)
+      const effectBytes = engine.pendingBytes + engine.messages.bytes
+      return effectBytes < batchEffectBytes && clients.outbox.bytes < batchOutputBytes && monotonicMs() < end
     })
     const { early, holds, outputs } = clients.takeOutput()
     clients.runs.removeUnneeded(now)
@@ -206,6 +213,7 @@ export class Runner {
     this.cancelImage()
     // The keys may grow under other owners, so the ceiling of a shortage must not outlast this one.
     this.#engine.limitKeys(undefined, ampleRoom)
+    this.#engine.messages.beginBatch("none", false)
     this.#inbox = new Inbox(this.#clients, () => this.#engine)
     return this.#clients.dismiss(retractsBatch)
   }

@@ -1,8 +1,8 @@
 /** What the owner knows of a replica and of each of its clients, beside their state in the engine. */
-import type { Hello, Open, Output, PublishedRange } from "../forwarding/Messages.ts"
+import type { Hello, Open, Output, Position, PublishedRange } from "../forwarding/Messages.ts"
 import type { StoredClient } from "../keyspace/RunTable.ts"
 import type { Bytes, Request } from "../protocol/Bytes.ts"
-import type { ClientState } from "../state/ClientState.ts"
+import { type ClientState, subscriptionKinds } from "../state/ClientState.ts"
 import { PublishedMessages } from "./PublishedMessages.ts"
 import type { UnconfirmedReplies } from "./UnconfirmedReplies.ts"
 import { type Unread, UnreadOutput } from "./UnreadOutput.ts"
@@ -14,6 +14,9 @@ export class ServedReplica {
   readonly clients: Set<ServedClient> = new Set()
   readonly backlog: UnreadOutput
   readonly published: PublishedMessages
+  /** The subscribers that it has brought along, until they have got the messages that they have missed. */
+  readonly returned: Set<ServedClient> = new Set()
+  #told: Position | undefined
 
   /** `clientBytes` is the owner's memory for the input and output of clients. */
   constructor(channel: number, hello: Hello, clientBytes: number) {
@@ -21,6 +24,12 @@ export class ServedReplica {
     this.hello = hello
     this.backlog = new UnreadOutput(clientBytes, hello.clientBytes)
     this.published = new PublishedMessages(hello.delivered)
+  }
+
+  /** Returns the message that tells this to the replica, unless it knows. */
+  tellPosition(position: number, isExact: boolean): Position | undefined {
+    if (this.#told?.position === position && this.#told.isExact === isExact) return undefined
+    return this.#told = { _tag: "Position", position, isExact }
   }
 }
 
@@ -71,6 +80,9 @@ export class ServedClient {
     return published.admit([hello.run, id, requestNumber], isRepeated)
   }
 }
+
+export const haveSameSubscriptions = (a: ClientState, b: ClientState): boolean =>
+  subscriptionKinds.every((kind) => JSON.stringify(a[kind]?.toSorted()) === JSON.stringify(b[kind]?.toSorted()))
 
 /** The state after a client's last stored write, given the one that its replica knows. */
 export const resumeState = (state: ClientState, { settings, subscribed }: StoredClient): ClientState => {

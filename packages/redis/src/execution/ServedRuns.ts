@@ -85,6 +85,20 @@ export class ServedRuns {
     return this.#byChannel.get(channel)?.standing === "unknown"
   }
 
+  isRegistered(channel: number): boolean {
+    return this.#byChannel.get(channel)?.standing === "registered"
+  }
+
+  /** Whether a replica that may come back has no channel. */
+  get isAnyAway(): boolean {
+    let away = this.#engine().runs.all.size
+    for (const { id, standing } of this.#byChannel.values()) {
+      if (standing === "registered" && !this.#absentSince.has(id)) away--
+    }
+    for (const since of this.#absentSince.values()) if (since === -Infinity) away--
+    return away > 0
+  }
+
   /** Call it before each batch's requests. */
   register(): void {
     this.#byChannel.forEach((run, channel) => {

@@ -67,6 +67,13 @@ export class UnconfirmedReplies {
     this.#sinceWrite = ""
   }
 
+  /** The requests of the current batch may run again after all, so their replies are not stored with it. */
+  cancelWrite(): void {
+    if (this.#write === undefined) return
+    this.#sinceWrite = this.#write.text + this.#sinceWrite
+    this.#write = undefined
+  }
+
   confirm(upTo: number): void {
     this.confirmed = upTo
     if (this.#earlier.length > 0) this.#earlier = this.#earlier.filter(({ to }) => to > upTo)

@@ -13,6 +13,8 @@ import { release } from "../protocol/LargeBuffers.ts"
 
 export interface Channel {
   readonly peer: string
+  /** True if the peer is this node. */
+  readonly isLoopback: boolean
   /** Uses the packet up. Does nothing once the channel is closed. */
   readonly send: (packet: Uint8Array) => void
   readonly close: () => void
@@ -101,7 +103,7 @@ class Lane implements LaneReceiver {
       this.#remove(number)
       this.#write(Kind.close, number)
     }
-    this.#open.set(number, { receiver: use({ peer: this.peer, send, close }), parts: [] })
+    this.#open.set(number, { receiver: use({ peer: this.peer, isLoopback: this.isLoopback, send, close }), parts: [] })
   }
 
   #remove(number: number): void {

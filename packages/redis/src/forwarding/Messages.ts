@@ -22,6 +22,10 @@ export interface Hello {
   readonly keepsSubscribers: boolean
   /** Its `DeliveredMessages`. */
   readonly delivered: ReadonlyArray<MessageId>
+  /** Its subscribers are to get the stored messages after this number. */
+  readonly position?: number | undefined
+  /** It is the owner's own replica, so no packet to it can be lost. */
+  readonly isLocal?: boolean | undefined
 }
 
 /** The requests of a connection have numbers from 1, and follow this message without them. */
@@ -94,6 +98,17 @@ export interface Published<T extends Text = Bytes> {
   readonly ids?: ReadonlyArray<MessageId> | undefined
 }
 
+/**
+ * With this packet, the replica's subscribers have got the stored messages up to this number (`MessageLog.ts`). It is
+ * sent from level 6 on.
+ */
+export interface Position {
+  readonly _tag: "Position"
+  readonly position: number
+  /** False while the journal does not keep the messages for this replica, because the disk is full. */
+  readonly isExact: boolean
+}
+
 /** So many messages of `Published`, from the index `first` on, belong `at` this offset of an `Output`'s text. */
 export type PublishedRange = [at: number, first: number, count: number]
 
@@ -105,7 +120,7 @@ export interface Output<T extends Text = Bytes> extends StateChange {
   readonly published?: ReadonlyArray<PublishedRange> | undefined
   /** The number of requests that the text answers. */
   readonly answered: number
-  /** The replies are stored ones, and show a subscriber, which may have missed messages since. */
+  /** The client is a subscriber that may have missed messages. */
   readonly hasGap?: boolean | undefined
   /** It does not wait for a commit, and so may overtake the output for other clients. */
   readonly isEarly?: true | undefined
@@ -153,6 +168,7 @@ export type ToReplica<T extends Text = Bytes> =
   /** The others have gone on without this replica. */
   | { readonly _tag: "Gap" }
   | Published<T>
+  | Position
   | Hold<T>
   | Output<T>
   /** The owner has resigned. No unanswered request has had an effect. */

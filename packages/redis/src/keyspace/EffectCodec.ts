@@ -5,11 +5,12 @@
 import type { Bytes } from "../protocol/Bytes.ts"
 import { type Effect, InvalidEffects } from "./Effect.ts"
 import { FieldReader, FieldWriter } from "./Fields.ts"
+import type { MessageChange } from "./MessageLog.ts"
 import type { RunChange } from "./RunTable.ts"
 
 export { InvalidEffects }
 
-export type Recorded = Effect | RunChange
+export type Recorded = Effect | RunChange | MessageChange
 
 const formatVersion = 1
 const [versionCode, selectCode] = [0, 1]
@@ -53,7 +54,9 @@ const layouts: Record<Recorded[0], readonly [code: number, ...fields: Array<Fiel
   setConsumer: [31, "key", "bytes", "bytes", "double"],
   deleteConsumer: [32, "key", "bytes", "bytes"],
   setPending: [33, "key", "bytes", "id", "bytes", "double", "double"],
-  deletePending: [34, "key", "bytes", "id"]
+  deletePending: [34, "key", "bytes", "id"],
+  addMessage: [35, "double", "double", "count", "bytes", "bytes"],
+  skipMessages: [36, "double"]
 }
 
 const layoutsByCode = new Map(Object.entries(layouts).map(([kind, [code, ...fields]]) => [code, { kind, fields }]))

@@ -18,6 +18,7 @@ import { ImageWriter } from "./ImageWriter.ts"
 import type { KeyEvent } from "./KeyEvents.ts"
 import { KeyTable } from "./KeyTable.ts"
 import { sizeOfScript, type Usage } from "./Memory.ts"
+import { isMessageChange, type MessageChange, MessageLog } from "./MessageLog.ts"
 import { OpenValues } from "./OpenValues.ts"
 import { createCollection } from "./Packing.ts"
 import { highestRank } from "./Recency.ts"
@@ -51,7 +52,8 @@ export interface KeyListener {
 }
 
 /**
- * All that is replicated: the databases, the loaded scripts, the choice of events, and the replicas' runs.
+ * All that is replicated: the databases, the loaded scripts, the choice of events, the replicas' runs, and the latest
+ * messages.
  *
  * On the owner, a command calls `change`, and sees the result at once. Its effects go into `pending`. Afterwards,
  * `keepChanges` leaves them there, or `discardChanges` takes them back. A follower gives those bytes to `replay`.
@@ -63,6 +65,7 @@ export class Keyspace {
   /** The sources by their SHA-1. */
   readonly scripts: Dictionary<Bytes> = new Dictionary()
   readonly runs: RunTable = new RunTable()
+  readonly messages: MessageLog = new MessageLog()
   readonly pending: EffectWriter = new EffectWriter()
   readonly uncommitted: UncommittedKeys = new UncommittedKeys()
   readonly open: OpenValues
@@ -140,6 +143,12 @@ export class Keyspace {
     this.pending.write(0, change)
   }
 
+  /** It happens at the end of a batch, and cannot be taken back. */
+  changeMessages(change: MessageChange): void {
+    this.messages.apply(change)
+    this.pending.write(0, change)
+  }
+
   discardChanges(): void {
     for (let last; (last = this.undoLog.pop()) !== undefined;) {
       Reflect.apply(last[0], undefined, last.slice(1))
@@ -155,6 +164,7 @@ export class Keyspace {
       // Small integers need no memory of their own. A former owner goes on from its last time instead.
       this.usedAt = this.now === 0 ? this.usedAt + 1 : Math.max(this.usedAt, this.now) + leastStepMs
       if (isRunChange(effect)) this.runs.apply(effect)
+      else if (isMessageChange(effect)) this.messages.apply(effect)
       else this.apply(this.databases[reader.database] ?? mismatch(), effect)
       this.open.packIfMany()
     }
@@ -166,7 +176,8 @@ export class Keyspace {
     const entries = this.databases.map((db) => db.table.entries.values.slice())
     const shared = this.scripts.names.map((sha, i): Effect => ["addScript", sha, this.scripts.values[i]!])
     if (this.eventClasses !== undefined) shared.push(["setEventClasses", this.eventClasses])
-    this.image = new ImageWriter(++this.imageNumber, entries, [...shared, ...this.runs.describe()])
+    const others = [...shared, ...this.runs.describe(), ...this.messages.describe(this.now)]
+    this.image = new ImageWriter(++this.imageNumber, entries, others)
     return this.image
   }
 

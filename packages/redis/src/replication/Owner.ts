@@ -26,6 +26,8 @@ import type { Position } from "./Replayer.ts"
 import { sendHolds } from "./sendHolds.ts"
 import { ServedReplicas } from "./ServedReplicas.ts"
 
+/** From this level of the cluster on, all members can read messages in the journal. */
+const messagesLevel = 6
 /** An owner in doubt checks the fence this often, so that no subscriber or blocked client stays with a deposed one. */
 const confirmMs = 1000
 /** The longest sleep, after which a jump of the wall clock or the death of the thread is noticed. */
@@ -134,11 +136,12 @@ export class Owner {
 
   readonly #serve = Effect.fnUntraced(
     function*(this: Owner, images: ImageWriter, reader: Reader, gathering: Gathering) {
-      const { clock, maxMemory, now, replayer, room, run } = this.#parts
+      const { clock, maxMemory, now, readLevel, replayer, room, run } = this.#parts
       const alarm = new Alarm(now, () => this.#hasWork.openUnsafe())
       let position = replayer.position!
       this.#confirmedAt = now()
       this.#isServing = true
+      let keepsMessages = false
       let measured = { at: -Infinity, bytes: 0 }
       while (true) {
         this.#hasWork.closeUnsafe()
@@ -151,7 +154,9 @@ export class Owner {
 
         replayer.position = null
         const time = clock.read()
-        const conditions = { diskLimit: room.limit, maxMemory: maxMemory.limit, time, voters: this.#voters }
+        keepsMessages ||= readLevel() >= messagesLevel
+        const voters = this.#voters
+        const conditions = { diskLimit: room.limit, keepsMessages, maxMemory: maxMemory.limit, time, voters }
         gathering.updateRoster(this.#confirmedAt)
         const inputs = this.#replicas.inputs.splice(0)
         const round = reader.expectsRound(inputs) ? this.#fence.beginRound() : undefined

@@ -33,6 +33,8 @@ export interface Parts extends JournalSizes {
   readonly maxMemory: MaxMemory
   /** Undefined while the service is not a node's own. */
   readonly findInstantReads: () => InstantReads | undefined
+  /** The level of the cluster, as far as this node has applied it. */
+  readonly readLevel: () => number
   /** Monotonic milliseconds. */
   readonly now: () => number
 }

@@ -60,9 +60,10 @@ export class Notifications implements KeyListener {
   }
 
   notify({ index }: Database, event: KeyEvent, key: Bytes): void {
-    const { classes, server: { activity, keyspace, subscriptions } } = this
+    const { classes, server: { activity, keyspace, messages, subscriptions } } = this
     if (event === "evicted") activity.noteEviction(key, keyspace.now)
-    if (classes === "" || subscriptions.channels.size + subscriptions.patterns.size === 0) return
+    if (classes === "") return
+    if (messages.kept !== "all" && subscriptions.channels.size + subscriptions.patterns.size === 0) return
     if (!classes.includes(classOfEvent.get(event)!)) return
     if (classes.includes("K")) subscriptions.publish(`__keyspace@${index}__:${key}`, event, true)
     if (classes.includes("E")) subscriptions.publish(`__keyevent@${index}__:${event}`, key, true)

@@ -10,6 +10,7 @@ import type { Client } from "./Client.ts"
 import { type Args, type Command, type CommandTable, Wait } from "./Command.ts"
 import type { EngineOptions, EngineStats } from "./EngineOptions.ts"
 import { MemoryLimit } from "./MemoryLimit.ts"
+import { MessageKeeper } from "./MessageKeeper.ts"
 import { Notifications } from "./Notifications.ts"
 import { ScriptRunner } from "./ScriptRunner.ts"
 import { Subscriptions } from "./Subscriptions.ts"
@@ -26,6 +27,7 @@ export class ServerState {
   readonly timeLimit: TimeLimit
   readonly memory: MemoryLimit
   readonly scripts: ScriptRunner
+  readonly messages: MessageKeeper
   readonly subscriptions: Subscriptions
   readonly notifications: Notifications = new Notifications(this)
   readonly activity: Activity = new Activity()
@@ -59,7 +61,8 @@ export class ServerState {
     this.keyspace = new Keyspace(limits, this.timeLimit, options.mostOpenValues)
     this.keyspace.listener = this.notifications
     this.memory = new MemoryLimit(this)
-    this.subscriptions = new Subscriptions(this.timeLimit, this.budget.replyBytes)
+    this.messages = new MessageKeeper(this.keyspace)
+    this.subscriptions = new Subscriptions(this.timeLimit, this.budget.replyBytes, this.messages)
     this.scripts = new ScriptRunner(this)
   }
 

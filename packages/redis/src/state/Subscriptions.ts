@@ -1,3 +1,4 @@
+import type { Message } from "../keyspace/MessageLog.ts"
 import type { Bytes } from "../protocol/Bytes.ts"
 import { matchesGlob } from "../protocol/Glob.ts"
 import { formatSize, LimitExceeded } from "../protocol/Limits.ts"
@@ -6,6 +7,7 @@ import type { TimeLimit } from "../protocol/TimeLimit.ts"
 import type { Client } from "./Client.ts"
 import { ClientIndex } from "./ClientIndex.ts"
 import { type SubscriptionChange, type SubscriptionKind, subscriptionKinds } from "./ClientState.ts"
+import type { MessageKeeper } from "./MessageKeeper.ts"
 
 export interface Delivery {
   readonly client: Client
@@ -28,11 +30,13 @@ export class Subscriptions {
   readonly overrun: Set<Client> = new Set()
   private readonly timeLimit: TimeLimit
   private readonly maxHeldBytes: number
+  private readonly keeper: MessageKeeper
   private held: Array<Delivery> = []
   private messageBytes = 0
   private eventBytes = 0
 
-  constructor(timeLimit: TimeLimit, maxHeldBytes: number) {
+  constructor(timeLimit: TimeLimit, maxHeldBytes: number, keeper: MessageKeeper) {
+    this.keeper = keeper
     this.maxHeldBytes = maxHeldBytes
     this.timeLimit = timeLimit
   }
@@ -58,6 +62,44 @@ export class Subscriptions {
 
   /** Returns the number of deliveries. */
   publish(channel: Bytes, message: Bytes, isEvent: boolean = false): number {
+    const count = this.holdForChannel(channel, message, isEvent)
+    this.keeper.add(channel, message, isEvent ? "event" : "plain", count + this.overrun.size > 0)
+    return count
+  }
+
+  publishToShard(channel: Bytes, message: Bytes): number {
+    const count = this.holdForShard(channel, message, false)
+    this.keeper.add(channel, message, "sharded", count > 0)
+    return count
+  }
+
+  /** The deliveries of a stored message. Like an event, it cannot be refused, so it may leave clients in `overrun`. */
+  repeat({ channel, isSharded, text = "" }: Message): ReadonlyArray<Delivery> {
+    if (isSharded) this.holdForShard(channel, text, true)
+    else this.holdForChannel(channel, text, true)
+    return this.takeDeliveries()
+  }
+
+  /** Drops the events of changes that are discarded. */
+  discardEvents(): void {
+    this.held = this.held.filter(({ isEvent }) => !isEvent)
+    this.keeper.discard("events")
+  }
+
+  /** Drops all that the running request has published. */
+  discardAll(): void {
+    this.takeDeliveries()
+    this.keeper.discard("all")
+  }
+
+  takeDeliveries(): ReadonlyArray<Delivery> {
+    const { held } = this
+    this.held = []
+    this.messageBytes = this.eventBytes = 0
+    return held
+  }
+
+  private holdForChannel(channel: Bytes, message: Bytes, isEvent: boolean): number {
     let count = this.hold(this.channels.clientsOf(channel), ["message", channel, message], isEvent)
     for (const pattern of this.patterns.names()) {
       if (!this.matches(pattern, channel, isEvent)) continue
@@ -66,20 +108,8 @@ export class Subscriptions {
     return count
   }
 
-  publishToShard(channel: Bytes, message: Bytes): number {
-    return this.hold(this.shardChannels.clientsOf(channel), ["smessage", channel, message], false)
-  }
-
-  /** Drops the events of changes that are discarded. */
-  discardEvents(): void {
-    this.held = this.held.filter(({ isEvent }) => !isEvent)
-  }
-
-  takeDeliveries(): ReadonlyArray<Delivery> {
-    const { held } = this
-    this.held = []
-    this.messageBytes = this.eventBytes = 0
-    return held
+  private holdForShard(channel: Bytes, message: Bytes, isEvent: boolean): number {
+    return this.hold(this.shardChannels.clientsOf(channel), ["smessage", channel, message], isEvent)
   }
 
   private matches(pattern: Bytes, channel: Bytes, isEvent: boolean): boolean {

@@ -10,7 +10,7 @@ const openBoth = () => {
 }
 
 const inputs: Array<Input> = [[1, Buffer.from("odd")], [2, null], [3, Buffer.from("packet")]]
-const usual: Conditions = { diskLimit: null, maxMemory: undefined, time: 1.8e12, voters: 3 }
+const usual: Conditions = { diskLimit: null, keepsMessages: true, maxMemory: undefined, time: 1.8e12, voters: 3 }
 const answers = { packets: [[1, Buffer.from("a")], [7, Buffer.from("b")]], readers: [[1, null], [7, 2 ** 40]] } as const
 const batch: Batch = {
   ...answers,

@@ -30,5 +30,11 @@ export const fuzz = (input: Buffer): boolean => {
 export const listSeeds = (): Array<Uint8Array> => {
   const owner = new TestEngine()
   owner.callAll(`${everyEffect}; ${everyFurtherEffect}`)
+  const { messages } = owner.engine
+  for (const isDiskFull of [true, false]) {
+    messages.beginBatch("all", isDiskFull)
+    owner.callAll("PUBLISH c one; SPUBLISH c two")
+    messages.endBatch(true)
+  }
   return [owner.engine.takeEffects()!, ...readSlices(owner.engine.startImage(), Infinity)]
 }

@@ -31,6 +31,7 @@ export const everyMessage: ReadonlyArray<ToOwner | ToReplica | Receipt> = [
   { _tag: "Registration", outcome: "registered" },
   { _tag: "Roster", revision: 1, version: 2, members: ["n1"], closeSubscribers: true },
   { _tag: "Gap" },
+  { _tag: "Position", position: 7, isExact: true },
   { _tag: "Published", texts: ["one", "two"], ids: [["b", 1, 3]] },
   { _tag: "Hold", id, reference: "@1", texts: ["$1\r\na\r\n"] },
   output,

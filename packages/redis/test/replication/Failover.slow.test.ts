@@ -3,7 +3,7 @@ import { assert, it } from "vitest"
 import { maxUnreadBytes } from "../../src/connections/Limits.ts"
 import { encodeOwner, ownerKey } from "../../src/replication/Layout.ts"
 import { smallBudget } from "../connections/SmallReplica.ts"
-import { beginCluster as begin } from "../simulation/RedisCluster.ts"
+import { beginCluster as begin, unfinishedUpgrade } from "../simulation/RedisCluster.ts"
 
 it("databases, transactions, blocked reads and scripts outlast an owner that closes, and only a WATCH aborts", () => {
   const { cluster, other, owner, sim } = begin()
@@ -81,8 +81,8 @@ it("the next owner waits for the subscribers of a slow replica (I164)", () => {
   assert.deepStrictEqual(subscriber.replies, [["message", "news", "kept"]])
 })
 
-it("a subscriber whose replica comes too late to the next owner is closed (I164)", () => {
-  const { cluster, other, owner, sim, third } = begin()
+it.for([{}, unfinishedUpgrade])("a subscriber that is late for the next owner is told, or closed (%#)", (options) => {
+  const { cluster, other, owner, sim, third } = begin(options)
   const subscriber = cluster.connect(third)
   cluster.ask(subscriber, "SUBSCRIBE news")
   cluster.store(owner, (kv) => kv.transferLeadership(other))
@@ -92,7 +92,9 @@ it("a subscriber whose replica comes too late to the next owner is closed (I164)
   assert.deepStrictEqual(cluster.ask(other, "PUBLISH news missed"), [0])
   sim.resume(third)
   cluster.awaitOwner()
-  assert.isTrue(subscriber.isClosed)
+  sim.run(100)
+  const expected = options === unfinishedUpgrade ? [true, []] : [false, [["message", "news", "missed"]]]
+  assert.deepStrictEqual([subscriber.isClosed, subscriber.replies], expected)
 })
 
 it("an owner that loses its vote hands over, even if the leader does not serve Redis", () => {
@@ -160,7 +162,7 @@ it.for(["is cut off", "was replaced"])("an idle owner that %s soon closes its su
 })
 
 it("subscribers that share messages get each once and in order, also through a hand-over (I164)", () => {
-  const { cluster, other, owner, sim, third } = begin({ budget: smallBudget })
+  const { cluster, other, owner, sim, third } = begin({ budget: smallBudget, pieceBytes: 2 ** 19, leastLogBytes: 1e9 })
   const subscribers = [other, other, third, third].map((id) => cluster.connect(id))
   for (const client of subscribers) cluster.ask(client, "SUBSCRIBE news")
   const messages = Array.from({ length: 90 }, (_, i) => String(i).padEnd([5, 2000, 150_000][i % 3]!, "v"))

@@ -1,12 +1,15 @@
-/** A repeated request delivers its messages to the replicas that lack them, and to no others (I215). */
+/**
+ * A repeated request delivers its messages to the replicas that lack them, and to no others (I215). Ids ensure that
+ * while the journal keeps no messages.
+ */
 import { assert, it } from "vitest"
 import type { ToOwner, ToReplica } from "../../src/forwarding/Messages.ts"
 import { decodePacket, encodePacket } from "../../src/forwarding/Packets.ts"
-import { beginCluster, type RedisCluster, type SimClient } from "../simulation/RedisCluster.ts"
+import { beginCluster, type RedisCluster, type SimClient, unfinishedUpgrade } from "../simulation/RedisCluster.ts"
 
 /** The owner is n1, the publisher's replica n2, and the subscribers' ones are n3 and n4. */
 const begin = () => {
-  const { cluster, sim } = beginCluster({ nodes: 5 })
+  const { cluster, sim } = beginCluster({ ...unfinishedUpgrade, nodes: 5 })
   cluster.store("n1", (kv) => kv.transferLeadership("n1"))
   assert.strictEqual(cluster.awaitOwner(), "n1")
   const publisher = cluster.connect("n2")

@@ -1,10 +1,10 @@
-/** A subscriber is closed only if the others have gone on without its replica (I216). */
+/** Until the upgrade is finished, a subscriber is closed if the others have gone on without its replica (I216). */
 import { assert, describe, it } from "vitest"
 import { ownerKey } from "../../src/replication/Layout.ts"
-import { beginCluster, type RedisClusterOptions } from "../simulation/RedisCluster.ts"
+import { beginCluster, type RedisClusterOptions, unfinishedUpgrade } from "../simulation/RedisCluster.ts"
 
 const begin = (options?: RedisClusterOptions) => {
-  const scene = beginCluster(options)
+  const scene = beginCluster({ ...unfinishedUpgrade, ...options })
   const { cluster, sim } = scene
   const subscribers = new Map(sim.ids.map((id: string) => [id, cluster.connect(id)]))
   for (const client of subscribers.values()) cluster.ask(client, "SUBSCRIBE news")
@@ -99,7 +99,8 @@ describe("a subscriber is closed", () => {
 it.for([undefined, false])(
   "a store whose owner record has no default closes them, unless the option is false: %s",
   (option) => {
-    const { cluster, other, owner, sim, third } = beginCluster(option === undefined ? {} : { closeSubscribers: option })
+    const given = option === undefined ? {} : { closeSubscribers: option }
+    const { cluster, other, owner, sim, third } = beginCluster({ ...unfinishedUpgrade, ...given })
     cluster.store(owner, (kv) => kv.set(ownerKey, JSON.stringify({ version: 1, node: null, replicas: [] })))
     cluster.ask(other, "SET a 1")
     cluster.store(owner, (kv) => kv.transferLeadership(third))

@@ -5,8 +5,6 @@ const has = (packet: Uint8Array, text: string): boolean =>
   Buffer.from(packet.buffer, packet.byteOffset, packet.length).includes(text)
 
 export class ChannelWatch {
-  /** The channels that have ended without a `Goodbye`. */
-  losses = 0
   /** The packets with replies to hold. */
   holds = 0
   /** Texts that must not be sent on any channel that is welcomed after they were added. */
@@ -17,7 +15,6 @@ export class ChannelWatch {
     channels.dial = (peer, use) =>
       dial(peer, (channel) => {
         let banned: ReadonlyArray<string> | undefined
-        let isOrderly = true
         const receiver = use({
           ...channel,
           send: (packet) => {
@@ -27,15 +24,10 @@ export class ChannelWatch {
         })
         const receive = (packet: Uint8Array): void => {
           banned ??= this.banned.slice(-10)
-          isOrderly = has(packet, `"Goodbye"`)
           if (has(packet, `"Hold"`)) this.holds++
           receiver.receive(packet)
         }
-        const closed = (): void => {
-          if (!isOrderly) this.losses++
-          receiver.closed()
-        }
-        return { receive, closed }
+        return { receive, closed: () => receiver.closed() }
       })
   }
 }

@@ -1,5 +1,6 @@
 /** Clients with the habits of real libraries. Each function plays one connection, and calls `done` at its end. */
 import { isDeepStrictEqual } from "node:util"
+import type { MessageHistory } from "./MessageHistory.ts"
 import { isError, type Stage } from "./Programs.ts"
 import type { Plain } from "./RedisCluster.ts"
 
@@ -8,6 +9,7 @@ export interface Session {
   readonly id: string
   /** No other connection has it. */
   readonly name: string
+  readonly messages: MessageHistory
   readonly call: (request: string, then: (reply: Plain) => void) => void
   /** Goes on after a random pause with this mean. */
   readonly pause: (meanMs: number, then: () => void) => void
@@ -80,10 +82,17 @@ export const shareConnection: Habit = ({ expect }, { call, name, pause }) => {
 }
 
 /** Publishes without waiting for the replies, up to ten at a time. */
-export const publishNumbers: Habit = (_, { call, name, pause }) => {
+export const publishNumbers: Habit = (_, { call, messages, name, pause }) => {
   let [sent, answered] = [0, 0]
   const publish = (): void => {
-    if (sent - answered < 10) call(`PUBLISH numbered ${name}:${++sent}`, () => answered++)
+    if (sent - answered < 10) {
+      const text = `${name}:${++sent}`
+      const acknowledge = messages.begin(text, "numbered")
+      call(`PUBLISH numbered ${text}`, (reply) => {
+        answered++
+        if (!isError(reply)) acknowledge()
+      })
+    }
     pause(100, publish)
   }
   publish()

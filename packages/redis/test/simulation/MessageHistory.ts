@@ -16,35 +16,47 @@ export const subscriptions = {
 }
 export type Subscription = keyof typeof subscriptions
 
-interface Message {
-  readonly text: string
-  /** How often its replica had lost an owner when it arrived. */
-  readonly losses: number
+interface Publication {
+  readonly sentAt: number
+  /** When its publisher got the reply. */
+  answeredAt?: number
 }
 
 interface Subscriber {
   readonly kind: Subscription
   readonly client: SimClient
   readonly replica: ChannelWatch
-  readonly messages: Array<Message>
+  readonly messages: Array<string>
+  /** When its subscription was confirmed. */
+  since: number
 }
 
 export class MessageHistory {
   readonly #stage: Stage
   readonly #subscribers: Array<Subscriber> = []
+  readonly #published = new Map<Subscription, Map<string, Publication>>()
 
   constructor(stage: Stage) {
     this.#stage = stage
   }
 
   add(id: string, kind: Subscription, client: SimClient): void {
-    const replica = this.#stage.cluster.watches.get(id)!
-    const messages: Array<Message> = []
-    this.#subscribers.push({ kind, client, replica, messages })
+    const { sim, watches } = this.#stage.cluster
+    const subscriber: Subscriber = { kind, client, replica: watches.get(id)!, messages: [], since: Infinity }
+    this.#subscribers.push(subscriber)
     client.onReply = (reply) => {
       const [type, , text] = reply as Array<string>
-      if (type!.endsWith("message")) messages.push({ text: text!, losses: replica.losses })
+      if (type!.endsWith("message")) subscriber.messages.push(text!)
+      else subscriber.since = sim.now
     }
+  }
+
+  /** Call it before a request publishes this text for these subscribers, and the result at its reply. */
+  begin(text: string, ...kinds: ReadonlyArray<Subscription>): () => void {
+    const { sim } = this.#stage.cluster
+    const publication: Publication = { sentAt: sim.now }
+    for (const kind of kinds) this.#published.set(kind, (this.#published.get(kind) ?? new Map()).set(text, publication))
+    return () => void (publication.answeredAt = sim.now)
   }
 
   count(kind: Subscription): number {
@@ -56,30 +68,41 @@ export class MessageHistory {
     const { expect } = this.#stage
     const places = new Map(tokens.map((token, i) => [token, i + 1]))
     for (const ofReplica of Map.groupBy(this.#subscribers, ({ replica }) => replica).values()) {
-      const got = ofReplica.flatMap(({ kind, messages }) => messages.map(({ text }) => `${kind} ${text}`))
+      const got = ofReplica.flatMap(({ kind, messages }) => messages.map((text) => `${kind} ${text}`))
       expect("I164", new Set(got).size === got.length, "a message has arrived twice")
     }
-    for (const { client, kind, messages } of this.#subscribers) {
+    for (const subscriber of this.#subscribers) {
+      const { kind, messages } = subscriber
+      this.#checkComplete(subscriber, places)
       if (kind === "news" || kind === "shard") {
         this.#checkOrder("I164", messages, (text) => places.get(text) ?? NaN)
-        const last = messages.at(-1)?.text
-        expect("I164", client.isClosed || last === undefined || last === tokens.at(-1), `none has come after ${last}`)
+        const [first, last] = [messages[0], messages.at(-1)].map((text) => places.get(text ?? "") ?? 0)
+        const due = tokens.slice(first, subscriber.client.isClosed || first === 0 ? last : undefined)
+        expect("I320", messages.slice(1).join() === due.join(), `a subscriber of ${kind} lacks a committed message`)
       }
       if (kind !== "numbered") continue
-      for (const ofPublisher of Map.groupBy(messages, ({ text }) => text.split(":")[0]).values()) {
+      for (const ofPublisher of Map.groupBy(messages, (text) => text.split(":")[0]).values()) {
         this.#checkOrder("I215", ofPublisher, (text) => Number(text.split(":")[1]))
       }
     }
   }
 
-  /** Messages may be missing only where the subscriber has stayed connected through the loss of an owner. */
-  #checkOrder(invariant: string, all: ReadonlyArray<Message>, toNumber: (text: string) => number): void {
-    const { cluster: { options }, expect } = this.#stage
-    for (const [i, { losses, text }] of all.entries()) {
+  /** A closed subscriber must have what was answered before the last of its messages was sent. */
+  #checkComplete({ client, kind, messages, since }: Subscriber, committed: ReadonlyMap<string, unknown>): void {
+    const published = this.#published.get(kind) ?? new Map<string, Publication>()
+    const got = new Set(messages)
+    const until = messages.reduce((latest, text) => Math.max(latest, published.get(text)!.sentAt), 0)
+    for (const [text, { answeredAt = Infinity, sentAt }] of published) {
+      const isDue = client.isClosed ? answeredAt < until : answeredAt < Infinity || committed.has(text)
+      this.#stage.expect("I320", got.has(text) || !isDue || sentAt <= since, `a subscriber of ${kind} lacks ${text}`)
+    }
+  }
+
+  #checkOrder(invariant: string, all: ReadonlyArray<string>, toNumber: (text: string) => number): void {
+    for (const [i, text] of all.entries()) {
       const before = all[i - 1]
-      const step = toNumber(text) - (before === undefined ? 0 : toNumber(before.text))
-      const maySkip = before === undefined || (losses > before.losses && options.closeSubscribers !== true)
-      expect(invariant, maySkip ? step >= 1 : step === 1, `a subscriber has got ${text} after ${before?.text}`)
+      const step = toNumber(text) - (before === undefined ? 0 : toNumber(before))
+      this.#stage.expect(invariant, step >= 1, `a subscriber has got ${text} after ${before}`)
     }
   }
 }

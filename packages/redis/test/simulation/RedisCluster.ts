@@ -1,5 +1,5 @@
 /** Simulated nodes that serve Redis with the production code, and clients for them. */
-import { type ClusterId, DistKv, NoLeader, StorageFull, type Txn, type WriteOptions } from "@distkv/core"
+import { type ClusterId, DistKv, NoLeader, ownFeatures, StorageFull, type Txn, type WriteOptions } from "@distkv/core"
 import { type Backend, backendFor, findNodeCalls, inFiber, type Run } from "@distkv/core/internal"
 import { SimCluster, type SimClusterOptions } from "@distkv/simulator"
 import { Clock, Effect, Layer, Logger, type Scope } from "effect"
@@ -32,6 +32,9 @@ export interface RedisClusterOptions extends SimClusterOptions, Partial<JournalS
   /** The real memory of a node, at each of its starts. Default: it never runs short. */
   readonly gauge?: (id: string) => MemoryGauge
 }
+
+/** A cluster that can still be rolled back to 0.9.0, so its journal keeps no messages. */
+export const unfinishedUpgrade: RedisClusterOptions = { stored: { features: ownFeatures, level: 5 } }
 
 /** Replies as plain data. A status begins with `+`, and an error with `-`. */
 export type Plain = string | number | null | ReadonlyArray<Plain>
@@ -225,6 +228,7 @@ export class RedisCluster {
         run,
         findHistorySpace: () => findNodeCalls(kv)!.historySpace,
         findInstantReads,
+        readLevel: () => findNodeCalls(kv)!.readLevel(),
         wallMs: () => Math.floor(clock.currentTimeMillisUnsafe())
       }
       const capacity = options.gauge?.(id).capacity ?? { containerBytes: Infinity, heapBytes: Infinity }

@@ -17,7 +17,7 @@ export class Workload {
   readonly disturbances: Array<string> = []
   /** While this is set, no client begins anything. */
   isIdle = false
-  /** While this is set, a closed connection of a living replica is a violation, unless it is a subscriber's. */
+  /** While this is set, a closed connection of a living replica is a violation, unless an option closes it. */
   mustStayOpen = false
   readonly #cluster: RedisCluster
   readonly #random: Prng
@@ -117,10 +117,12 @@ export class Workload {
     ]
     if (this.#random.chance(0.3)) yield requests.splice(0, this.#random.int(1, 5))
     const end = this.#all.begin(token)
+    const acknowledge = this.#messages.begin(token, "news", "shard")
     const result = (yield requests).at(-1)
     if (isError(result)) this.counts.refused = this.#refused.add(token).size
     else {
       end((result as Array<number>)[0])
+      acknowledge()
       this.counts.written++
     }
   }
@@ -147,8 +149,10 @@ export class Workload {
       ["SELECT 3", "+OK"],
       [`GET ${key}`, null]
     ]
+    const publications = [this.#messages.begin(`p${key}`, "plain"), this.#messages.begin(key, "plain", "events")]
     const replies = yield steps.map(([request]) => request)
     if (replies.some(isError)) return
+    for (const acknowledge of publications) acknowledge()
     const isRight = steps.every(([, expected], i) => expected === undefined || replies[i] === expected)
     this.#expect("I161", isRight, `a pipeline has got ${JSON.stringify(replies)}`)
   }
@@ -252,12 +256,14 @@ export class Workload {
     }
     client.onReply = () => after(0, () => callers.shift()!(client.replies.shift()!))
     watch()
-    habit(stage, { id, name: `k${++this.#tokens}`, call, pause, done: () => void (isDone || done()) })
+    const [messages, name] = [this.#messages, `k${++this.#tokens}`]
+    habit(stage, { id, name, messages, call, pause, done: () => void (isDone || done()) })
   }
 
   #noteClosing(id: string, isSubscriber: boolean): void {
     this.disturbances.push(`${this.#cluster.sim.now}: a connection to ${id} was closed`)
-    this.#expect("I190", isSubscriber || !this.mustStayOpen, `a connection to ${id} was closed`)
+    if (isSubscriber && this.#cluster.options.closeSubscribers === true) return
+    this.#expect(isSubscriber ? "I216" : "I190", !this.mustStayOpen, `a connection to ${id} was closed`)
   }
 
   #expect(invariant: string, holds: boolean, otherwise: string): void {

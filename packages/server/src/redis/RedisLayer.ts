@@ -92,7 +92,7 @@ export const withRedis = <Services>(
     const outageTimeoutMs = Duration.toMillis(plan.outageTimeout)
     const findInstantReads = () => findNodeCalls(kv)?.instantReads
     const findHistorySpace = () => findNodeCalls(kv)?.historySpace
-    const ofNode = { findBackend, findHistorySpace, findInstantReads }
+    const ofNode = { findBackend, findHistorySpace, findInstantReads, readLevel: () => findNodeCalls(kv)!.readLevel() }
     const memory = { budget, capacity, maxMemory, machineBytes: totalmem() }
     const parts = { ...memory, ...ofNode, channels, run, wallMs: () => Date.now() }
     const forClients = { stop, outageTimeoutMs, closeSubscribers: plan.closeSubscribers }

@@ -71,6 +71,7 @@ const startOnNode = Effect.fnUntraced(function*(
     findBackend: followUnshed(kv, Effect.runForkWith(yield* Effect.context())),
     findHistorySpace: () => findNodeCalls(kv)?.historySpace,
     findInstantReads: () => findNodeCalls(kv)?.instantReads,
+    readLevel: () => findNodeCalls(kv)?.readLevel() ?? 0,
     wallMs: () => host.clock.currentTimeMillisUnsafe()
   })
   owner.parts.openLanes().add({ id: host.label, host, takeLane: channels.takeLane })

@@ -1,5 +1,5 @@
 import { assert, it } from "vitest"
-import { describeRisk, findFleetingMount } from "../src/assembly/FleetingDisk.ts"
+import { describeRisk, findFleetingMount } from "../src/plan/FleetingDisk.ts"
 
 const mountInfo = String.raw`1 0 0:1 / / rw shared:1 - overlay overlay rw
 2 1 8:1 /pods/7/volumes/kubernetes.io~empty-dir/scratch /scratch rw - ext4 /dev/sda1 rw

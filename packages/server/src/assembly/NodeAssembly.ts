@@ -7,8 +7,8 @@ import { Effect, Layer } from "effect"
 import type { HttpListener } from "../http/listener/HttpListener.ts"
 import { listenLocally } from "../local/LocalListener.ts"
 import { givenMemoryLayer } from "../options/ContainerMemory.ts"
+import { ownDiskLayer, warnOfFleetingDisk } from "../plan/FleetingDisk.ts"
 import { mayBeOutdated, type NodePlan, type ServerPlan, settingsOf } from "../plan/ServerPlan.ts"
-import { ownDiskLayer, warnOfFleetingDisk } from "./FleetingDisk.ts"
 
 export type NodeServices = DistKv | SshTransport
 

@@ -2,7 +2,6 @@
 import { type InvalidRequest, settingsConfig, type SettingsInput, type StartError } from "@distkv/core"
 import { backupSettings, MakeBackup, StorageOptions, TransportOptions } from "@distkv/core/internal"
 import { type Config, Effect, Layer, References } from "effect"
-import { warnOfFleetingDisk } from "../assembly/FleetingDisk.ts"
 import { checkUnreadVariables, isGiven } from "../options/CodeOptions.ts"
 import { assembleOptions, logLevels, readValues } from "../options/ConfiguredOptions.ts"
 import { settingTable } from "../options/SettingTable.ts"
@@ -14,6 +13,7 @@ import {
   unlessReadBy
 } from "../options/VariableChecks.ts"
 import { listVariables } from "../options/Variables.ts"
+import { refuseFleetingDisk, warnOfFleetingDisk } from "../plan/FleetingDisk.ts"
 
 /** What the node and the Layers below it have been given, in the form of a server's options. */
 const collectOptions = Effect.fnUntraced(function*(settings: SettingsInput) {
@@ -21,13 +21,18 @@ const collectOptions = Effect.fnUntraced(function*(settings: SettingsInput) {
   return { dataDir: storage?.directory, http: settings.http, backup: backup ?? undefined, settings, storage, transport }
 })
 
+const checkDisk = (directory: string | undefined, settings: SettingsInput): Effect.Effect<void, InvalidRequest> =>
+  directory === undefined
+    ? Effect.void
+    : Effect.andThen(refuseFleetingDisk(directory, settings), warnOfFleetingDisk(directory, settings))
+
 /** For `DistKvLayer(settings)` on disk. */
 export const checkGivenSettings = Effect.fnUntraced(function*(
   settings: SettingsInput
 ): Effect.fn.Return<void, InvalidRequest> {
   const options = yield* collectOptions(settings)
   yield* checkUnreadVariables("DistKvLayer(settings)", options)
-  if (options.dataDir !== undefined) yield* warnOfFleetingDisk(options.dataDir, settings)
+  yield* checkDisk(options.dataDir, settings)
 })
 
 const explainUnused = (options: object): FindReason => (row) => {
@@ -64,7 +69,7 @@ export const prepareConfiguredNode: Effect.Effect<
   // A node in memory belongs to a test, which inherits the variables of its machine.
   yield* options.storage === null ? logWarnings(findings.map(({ message }) => message)) : reportFindings(findings)
   if (variables["DISTKV_HTTP"]) yield* reportHttp(variables["DISTKV_HTTP"])
-  if (options.dataDir !== undefined) yield* warnOfFleetingDisk(options.dataDir, settings)
+  yield* checkDisk(options.dataDir, settings)
   const log = logLevel === undefined ? Layer.empty : Layer.succeed(References.MinimumLogLevel, logLevels[logLevel])
   // A backup that the program provides, as with its own credentials, takes the place of the variable's.
   if (backup === undefined || options.backup !== undefined) return log

@@ -15,7 +15,7 @@ const loadEnvironment = Effect.promise(() => import("./LayerEnvironment.ts"))
 const ownDisk = (): Layer.Layer<never> =>
   Layer.unwrap(Effect.gen(function*() {
     if ((yield* StorageOptions) === null) return Layer.empty
-    return (yield* Effect.promise(() => import("../assembly/FleetingDisk.ts"))).ownDiskLayer()
+    return (yield* Effect.promise(() => import("../plan/FleetingDisk.ts"))).ownDiskLayer()
   }))
 
 /** A node in memory is left alone: it belongs to a test, whose clock may be simulated. */

@@ -12,6 +12,7 @@ import type { NodeOptions, ServerOptions } from "../options/ServerConfig.ts"
 import { getPath, listPaths } from "../options/SettingRow.ts"
 import { settingTable } from "../options/SettingTable.ts"
 import { planRedis } from "../redis/RedisPlan.ts"
+import { refuseFleetingDisk } from "./FleetingDisk.ts"
 import { drawPorts } from "./FreePorts.ts"
 import { type HttpOptions, httpOptionsOf } from "./HttpOptions.ts"
 
@@ -141,6 +142,7 @@ export const planNode = Effect.fnUntraced(function*(
     const message = `to listen on all interfaces (${host}), set advertise, or start with peers or join`
     return yield* new InvalidRequest({ message })
   }
+  if (isPath(options.dataDir)) yield* refuseFleetingDisk(options.dataDir, settings)
   const redis = yield* planRedis(options)
   if (redis === null) return { options, transport, secrets }
   const password = redis.password && Redacted.value(redis.password)

@@ -1,18 +1,15 @@
 /** The defaults of `open`, `run` and `register`: without peers, a node founds its own store and needs no fixed port. */
 import { InvalidRequest } from "@distkv/core"
 import { Effect } from "effect"
-import { existsSync } from "node:fs"
-import * as path from "node:path"
 import type { NodeTerms } from "../local/Terms.ts"
 import type { ServerOptions } from "../options/ServerConfig.ts"
+import { isNewDirectory } from "../plan/isNewDirectory.ts"
 
 /** The addresses at which the node looks for its cluster. Empty for a node that starts alone. */
 export const listPeers = ({ join, peers, settings }: NodeTerms): ReadonlyArray<string> => {
   const start = settings?.start ?? undefined
   return typeof start !== "object" ? peers ?? join ?? [] : "peers" in start ? start.peers : start.join
 }
-
-export const isNewDirectory = (dataDir: string): boolean => !existsSync(path.join(dataDir, "identity.json"))
 
 const aloneWithSecret =
   "there is a secret but no peers, so each replica would begin a store of its own, and all would " +

@@ -2,7 +2,7 @@
 import { drawPort } from "@distkv/harness"
 import { mkdtempSync, readFileSync, rmSync } from "node:fs"
 import { assert, describe, it, onTestFinished } from "vitest"
-import { findFleetingMount } from "../../src/assembly/FleetingDisk.ts"
+import { findFleetingMount } from "../../src/plan/FleetingDisk.ts"
 import { Project } from "./Project.ts"
 
 const withBucket = '--ephemeral --takeover-after never --backup "file://$PWD/bucket"'

@@ -1,8 +1,10 @@
 /** Recognises a directory that will probably not outlast its replica. */
-import type { SettingsInput } from "@distkv/core"
+import { InvalidRequest, type SettingsInput } from "@distkv/core"
 import { OwnDisk, StorageOptions } from "@distkv/core/internal"
 import { Effect, Layer, Result } from "effect"
-import { readFileSync, realpathSync } from "node:fs"
+import { existsSync, readFileSync, realpathSync } from "node:fs"
+import { dirname } from "node:path"
+import { isNewDirectory } from "./isNewDirectory.ts"
 
 const anonymousVolume = "an anonymous volume"
 
@@ -27,9 +29,9 @@ export const findFleetingMount = (mountInfo: string, path: string): string | nul
 /** Replicas that are all on loopback share one machine, as in a first try or a test. */
 const hasRemotePeers = ({ start }: SettingsInput): boolean =>
   typeof start === "object" && start !== null && "peers" in start &&
-  !start.peers.every((peer) => /^(127\.|localhost:|\[::1\]:)/.test(peer))
+  !start.peers.every((peer) => /^(127\.|localhost:|\[::1\]:|\[::ffff:127\.)/.test(peer))
 
-/** The warning for a directory on this kind of storage; null if the node needs none. */
+/** What a node risks with a directory on this kind of storage, and the remedy; null if nothing. */
 export const describeRisk = (directory: string, kind: string, settings: SettingsInput): string | null => {
   if (settings.ephemeral === true || settings.voter === false) return null
   // An image's VOLUME looks persistent, so a single node is warned of it too.
@@ -38,15 +40,19 @@ export const describeRisk = (directory: string, kind: string, settings: Settings
       "To keep the data, mount a named volume there"
   }
   return hasRemotePeers(settings)
-    ? `${directory} is on ${kind}, which does not outlast this replica, so a deployment can end the quorum for ` +
-      "good. Use a persistent volume, or set ephemeral and backup. For a job, set voter: false"
+    ? `${directory} is on ${kind}, which does not outlast this replica, so a deployment can lose all data. ` +
+      "Use a persistent volume, or set ephemeral and backup. For a job, set voter: false"
     : null
 }
 
-/** The directory must exist. Only Linux tells its mounts in this way, so this is undefined on other systems. */
+/** The directory itself, or the one in which it will be made. */
+const findExisting = (path: string): string =>
+  existsSync(path) || dirname(path) === path ? realpathSync(path) : findExisting(dirname(path))
+
+/** Only Linux tells its mounts in this way, so this is undefined on other systems. */
 const inspect = (directory: string): string | null | undefined =>
   Result.getOrUndefined(
-    Result.try(() => findFleetingMount(readFileSync("/proc/self/mountinfo", "utf8"), realpathSync(directory)))
+    Result.try(() => findFleetingMount(readFileSync("/proc/self/mountinfo", "utf8"), findExisting(directory)))
   )
 
 /** Tells a node the kind of disk that the `LmdbStorage` below it uses. */
@@ -59,6 +65,15 @@ export const ownDiskLayer = (): Layer.Layer<never> =>
     })
   )
 
+/** Fails for a new directory of a replica. An anonymous volume is accepted, since it can outlast its container. */
+export const refuseFleetingDisk = (directory: string, settings: SettingsInput): Effect.Effect<void, InvalidRequest> =>
+  Effect.suspend(() => {
+    const kind = isNewDirectory(directory) ? inspect(directory) : null
+    const message = kind == null || kind === anonymousVolume ? null : describeRisk(directory, kind, settings)
+    return message === null ? Effect.void : Effect.fail(new InvalidRequest({ message }))
+  })
+
+/** For the directories that are not refused. */
 export const warnOfFleetingDisk = (directory: string, settings: SettingsInput): Effect.Effect<void> =>
   Effect.suspend(() => {
     const kind = inspect(directory)

@@ -1,4 +1,4 @@
-/** A publisher and a subscriber on each replica. Messages arrive in order and once, and only a crash may lose some. */
+/** A publisher and a subscriber on each replica. Messages arrive in order, once, and without a gap. */
 import { until, Violation } from "@distkv/harness"
 import { Redis } from "ioredis"
 import { setTimeout as sleep } from "node:timers/promises"
@@ -14,6 +14,8 @@ interface Pair {
 }
 
 export class Messages {
+  /** While this is set, a crash may lose messages, as it does until an upgrade from 0.9.0 is finished. */
+  mayLose = false
   readonly #counts = { received: 0, lost: 0, kept: 0 }
   readonly #pairs: Array<Pair> = []
   readonly #problems: Array<string> = []
@@ -45,7 +47,7 @@ export class Messages {
     }).on("message", (_, message) => {
       const [from, n] = JSON.parse(message) as [string, number]
       const last = heard.get(from) ?? n - 1
-      const isWrong = this.#isCrashing ? n <= last : n !== last + 1
+      const isWrong = this.#isCrashing && this.mayLose ? n <= last : n !== last + 1
       if (isWrong) this.#fail(`${name} has got message ${n} of ${from} after ${last}`)
       heard.set(from, n)
       this.#counts.received++
@@ -67,7 +69,7 @@ export class Messages {
     subscriber.disconnect()
   }
 
-  /** The others' subscribers must stay connected, but may miss messages. */
+  /** The others' subscribers must stay connected. */
   async throughCrash(owner: number, crash: () => Promise<void>): Promise<void> {
     this.#isCrashing = true
     this.disconnect(owner)

@@ -52,6 +52,7 @@ class Upgrade {
     this.#project = project
     this.#load = new Load(service.urls)
     this.#messages = new Messages(service.urls)
+    this.#messages.mayLose = true
     this.#versions = service.replicas.map(() => founder)
     this.#old = old
     this.#current = { name: "current", source: makeSource(project) }
@@ -74,6 +75,7 @@ class Upgrade {
     await this.#moveAllTo(this.#old)
     await this.#moveAllTo(this.#current)
     await this.#finish()
+    this.#messages.mayLose = false
     for (let i = 0; i < kills; i++) await this.#killOwner()
     return await this.#audit()
   }

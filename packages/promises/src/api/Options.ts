@@ -78,8 +78,8 @@ export interface RedisOptions {
   /** The keyspace notifications until a client's `CONFIG SET` stores others, as flags such as `"Ex"`. */
   readonly notifyKeyspaceEvents?: string | undefined
   /**
-   * A crash of the owner closes all subscribers, since they may have missed messages. Default: false, but true for
-   * some upgraded stores, which the guide to Redis names.
+   * A crash of the owner closes all subscribers, even those that have missed no message. Default: false, but true for
+   * a store from before 0.7.0 until its upgrade is finished.
    */
   readonly closeSubscribers?: boolean | undefined
 }

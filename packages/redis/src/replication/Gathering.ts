@@ -5,7 +5,8 @@
  *     has resigned         the replicas that it has listed                     `handOverMs`
  *     has failed           the others in its `Roster` that can be reached      `afterCrashMs`
  *
- * A replica that comes later, or that the previous owner had already gone on without, closes its subscribers.
+ * A replica that comes later, or that the previous owner had already gone on without, gets a `Gap`. It then closes its
+ * subscribers, unless the journal keeps their messages.
  */
 import { Effect } from "effect"
 import type { Roster } from "../forwarding/Messages.ts"

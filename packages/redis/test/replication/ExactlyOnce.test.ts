@@ -9,7 +9,8 @@ import {
   beginCluster,
   type RedisCluster,
   type RedisClusterOptions,
-  type SimClient
+  type SimClient,
+  unfinishedUpgrade
 } from "../simulation/RedisCluster.ts"
 
 const whole = { pieceBytes: 2 ** 19, leastLogBytes: 1e9 }
@@ -182,8 +183,8 @@ it("a crash between a commit and its replies is invisible, also at a replica's f
   }
 })
 
-it("a repeated request delivers no message twice, and one that was never sent delivers its own", () => {
-  const scene = begin()
+it.for([{}, unfinishedUpgrade])("a repeated request delivers each message once, as does a new one (%#)", (options) => {
+  const scene = begin(options)
   const { client, cluster, hold, other, sim, third } = scene
   const subscriber = cluster.connect(third)
   cluster.ask(subscriber, "SUBSCRIBE news")

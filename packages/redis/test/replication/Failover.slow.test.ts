@@ -67,8 +67,8 @@ it("an owner does not answer a repeated request from a batch that was not commit
   assert.deepStrictEqual(cluster.ask(other, "GET a"), ["2"])
 })
 
-it("the next owner waits for the subscribers of a slow replica (I164)", () => {
-  const { cluster, other, owner, sim, third } = begin()
+it.for([{}, unfinishedUpgrade])("the next owner waits for the subscribers of a slow replica (%#, I164)", (options) => {
+  const { cluster, other, owner, sim, third } = begin(options)
   const subscriber = cluster.connect(third)
   cluster.ask(subscriber, "SUBSCRIBE news")
   cluster.store(owner, (kv) => kv.transferLeadership(other))

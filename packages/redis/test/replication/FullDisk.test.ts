@@ -84,8 +84,8 @@ it("nothing is written to a disk whose reserve is gone too, so that reads go on"
   sim.crash("n1")
   disk.volume.size = { bytes: 2 ** 30, reserveBytes: 2 ** 26 }
   sim.restart("n1")
-  cluster.ask("n1", "SET a 1")
+  cluster.ask("n1", "SET a 1", "SUBSCRIBE news")
   disk.volume.size = { bytes: 2 ** 20, reserveBytes: 2 ** 26 }
   sim.run(10_000)
-  assert.deepStrictEqual(cluster.ask("n1", "DEL a", "GET a"), [full, "1"])
+  assert.deepStrictEqual(cluster.ask("n1", "DEL a", "PUBLISH news one", "GET a"), [full, full, "1"])
 })

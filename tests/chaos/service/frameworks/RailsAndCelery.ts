@@ -85,7 +85,7 @@ export const crashUnderFrameworks = async (project: string): Promise<ReadonlyArr
       const fault: Fault = { kind, port: new URL(replica.url).port, from: Date.now(), to: Infinity }
       faults.push(fault)
       replica.child = null
-      // After a freeze, that replica's subscribers are closed, which ends its Rails. So it is replaced too.
+      // A frozen replica is replaced too, so that each fault ends in the same way.
       await messages.throughCrash(owner, async () => {
         for (const signal of kind === "freeze" ? ["SIGSTOP", "SIGCONT"] as const : []) {
           child.kill(signal)

@@ -62,10 +62,17 @@ describe("distkv inside a service", () => {
         const secretFile = path.join(dataDir, "secret")
         fs.writeFileSync(secretFile, crypto.randomUUID())
         const raft = { host, port: Number(yield* freePort) }
-        // The temporary folder may be in memory, which a replica with remote peers accepts only as ephemeral.
-        const node = server({ dataDir, secretFile, expect: 1, ephemeral: true, raft, http: { host, port: 0 } })
+        // The temporary folder may be in memory, which a replica with remote peers refuses.
+        const node = server({
+          dataDir,
+          secretFile,
+          peers: ["localhost:12000"],
+          expect: 1,
+          raft,
+          http: { host, port: 0 }
+        })
         // The peer's name never reaches the system's resolver.
-        const discovery = discoverWith(async (peer) => peer === "kv:12000" ? [`${host}:${raft.port}`] : [])
+        const discovery = discoverWith(async (peer) => peer === "localhost:12000" ? [`${host}:${raft.port}`] : [])
         yield* Effect.provide(program, Layer.provide(node, discovery))
       }),
     30_000

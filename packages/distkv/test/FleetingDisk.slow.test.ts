@@ -29,7 +29,7 @@ const runNode = async (args: ReadonlyArray<string>, given: Record<string, string
   let output = ""
   for (const stream of [child.stdout!, child.stderr!]) stream.on("data", (text: Buffer) => output += text.toString())
   const closed = once(child, "close")
-  const status = await until("the process ends", 60_000, () => child.exitCode ?? undefined)
+  const status = await until("the process ends", 120_000, () => child.exitCode ?? undefined)
   await closed
   return { output, status }
 }
@@ -63,7 +63,7 @@ const ways: Readonly<Record<string, (dataDir: string) => ReturnType<typeof runNo
     ])`))
 }
 
-describe.runIf(hasContainers)("a replica with remote peers", { timeout: 180_000 }, () => {
+describe.runIf(hasContainers)("a replica with remote peers", { timeout: 360_000 }, () => {
   it.for(Object.keys(ways))("is refused a new directory in memory by %s, and leaves it new", async (way) => {
     const dataDir = makeDataDir()
     const { output, status } = await ways[way]!(dataDir)

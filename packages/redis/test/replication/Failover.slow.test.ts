@@ -93,8 +93,8 @@ it.for([{}, unfinishedUpgrade])("a subscriber that is late for the next owner is
   sim.resume(third)
   cluster.awaitOwner()
   sim.run(100)
-  const expected = options === unfinishedUpgrade ? [true, []] : [false, [["message", "news", "missed"]]]
-  assert.deepStrictEqual([subscriber.isClosed, subscriber.replies], expected)
+  assert.strictEqual(subscriber.isClosed, options === unfinishedUpgrade)
+  assert.deepStrictEqual(subscriber.replies, subscriber.isClosed ? [] : [["message", "news", "missed"]])
 })
 
 it("an owner that loses its vote hands over, even if the leader does not serve Redis", () => {

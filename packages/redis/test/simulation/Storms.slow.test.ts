@@ -220,8 +220,9 @@ it.for(listSeeds(isFull ? 40 : 2))(
   }
 )
 
+// fails-with: redis-keeps-no-messages
 it.for(listSeeds(isFull ? 40 : 1))(
-  "seed %i: crashes close nobody on other replicas (I216)",
+  "seed %i: crashes close nobody on other replicas, and lose no message (I216, I320)",
   { timeout: 600_000 },
   (seed) => {
     const [cluster, workload, random] = begin(seed, { closeSubscribers: false })

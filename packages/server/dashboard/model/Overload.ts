@@ -11,6 +11,7 @@ const texts: Readonly<Record<Reason, readonly [cause: string, remedy: string]>> 
   memory: ["the leader's memory was short", "Write less, or give the nodes more memory."],
   follower: ["a follower was behind", "Check the followers, and their links to the leader."],
   takeover: ["it waited for the locks of the former cluster", "This ends by itself."],
+  bucket: ["its writes waited for the bucket", "Check the bucket, and the leader's link to it."],
   limit: ["too many were in progress at once", "Make fewer calls at once."],
   quota: ["a credential had used up its quota", "Spread its clients over all nodes, or give them tokens of their own."],
   unknown: ["it was overloaded", "Spread clients over all nodes, or send fewer calls at once."]

@@ -154,7 +154,7 @@ describe("the dashboard's model", () => {
   })
 
   it("names the commonest reason of the recent refusals", () => {
-    const others = { load: 0, memory: 0, follower: 0, takeover: 0, limit: 0, quota: 0, unknown: 0 }
+    const others = { load: 0, memory: 0, follower: 0, takeover: 0, bucket: 0, limit: 0, quota: 0, unknown: 0 }
     const before = sample({ overloaded: 100, overloadedBy: { ...others, cpu: 100, disk: 0 } })
     const after = sample({ overloaded: 110, overloadedBy: { ...others, cpu: 103, disk: 7 } })
     assert.match(findingsOf(cluster(), [before, after])[0]!.title, /refused calls because a disk did not keep up$/)

@@ -152,7 +152,8 @@ it.each([false, true])(
 it("recover takes a named backup back in time, and only that name starts from it", async () => {
   const { start, url } = makeSite()
   const secret = (await runCommand("secret")).text.split("\n")[0]!
-  const options = { backup: url, backupInterval: 100, ephemeral: true, takeoverAfter: "never", secret } as const
+  const alone = { bootstrap: true, secret }
+  const options = { ...alone, backup: url, backupInterval: 100, ephemeral: true, takeoverAfter: "never" } as const
   const kv = await start("first", { ...options, cluster: "production" })
   await waitForBackup(kv, (await kv.set("a", "right")).revision)
   const at = new Date(Date.now() + 2)
@@ -174,7 +175,7 @@ it("recover takes a named backup back in time, and only that name starts from it
 it("recover says that replicas start without data if the cluster wrote no snapshot", async () => {
   const { folder, start, url } = makeSite()
   const secret = (await runCommand("secret")).text.split("\n")[0]!
-  await (await start("data", { backup: url, ephemeral: true, secret })).close()
+  await (await start("data", { backup: url, bootstrap: true, ephemeral: true, secret })).close()
   // Only the first record stays, in which the cluster has claimed the bucket.
   const records = join(folder, "bucket", "chain", "0".repeat(13))
   for (const name of readdirSync(records).sort().slice(1)) rmSync(join(records, name))

@@ -9,7 +9,7 @@ import { client, Project, register } from "./Project.ts"
 
 const opening = `const { open } = await import("distkv/promises")
 const options = { dataDir: "raft", ephemeral: true, backup: process.env.DISTKV_BACKUP, thread: false }
-process.env.REDIS_URL = (await open({ ...options, redis: { port: 0 } })).redisUrl`
+process.env.REDIS_URL = (await open({ ...options, backupInterval: "1m", redis: { port: 0 } })).redisUrl`
 
 const off = 'process.off("SIGTERM", stop)'
 

@@ -1,4 +1,4 @@
-/** The backup during an outage and after a mistake, and what it and many replicas cost. */
+/** The backup after a mistake, and what it and many replicas cost. */
 import { isAlive, pidOf, readMemory, readOutput, until } from "@distkv/harness"
 import { randomInt } from "node:crypto"
 import { readFileSync } from "node:fs"
@@ -12,27 +12,6 @@ import { secondsSince } from "../sandbox/Sandbox.ts"
 import type { Platform, Scenario } from "./Platform.ts"
 
 const MiB = 2 ** 20
-
-export const away: Scenario = {
-  description: "the bucket answers nothing for five minutes: no call fails, and the backup catches up",
-  run: async (platform, trial) => {
-    const all = await platform.serve(3)
-    await sleep(3000)
-    const { failed } = trial.writes
-    platform.relay.setAway(true)
-    await sleep(5 * 60_000)
-    platform.relay.setAway(false)
-    const began = performance.now()
-    await platform.waitForBackup()
-    trial.figures.push(
-      atMost("failed calls", trial.writes.failed - failed, 0, ""),
-      info("caught up after", secondsSince(began), "s")
-    )
-    await platform.stop(all)
-    trial.expectedClusters++
-    await platform.serve(3)
-  }
-}
 
 /** Runs `distkv restore` into a new volume, and returns that. */
 const restore = async (
@@ -112,8 +91,9 @@ export const thirty: Scenario = {
 }
 
 export const cost: Scenario = {
-  description: "the rate of writes with the bucket, beside that of the same service without backup",
+  description: "the rate of writes with the bucket and backupInterval, beside that of the same service without backup",
   run: async (platform, trial) => {
+    platform.set({ BACKUP_INTERVAL_MS: "1000" })
     const rates: Array<number> = []
     // A machine's speed varies by more than the cost, so the two sides take turns.
     const turns = ["-1", "-2", "-3", "-4", ""].flatMap((suffix) => ["", platform.url + suffix])
@@ -194,7 +174,7 @@ export const gibibyte: Scenario = {
   run: async (platform, trial) => {
     const { fleet } = trial
     const findPid = () => fleet.running[0]?.child.pid
-    platform.set({ DISTKV_EXPECT: "1" })
+    platform.set({ DISTKV_EXPECT: "1", BACKUP_INTERVAL_MS: "1000" })
     trial.expectedVoters = 1
     const replica = (await platform.serve(1))[0]!
     const empty = await measurePeak(findPid, () => sleep(500))

@@ -3,9 +3,10 @@ import { system, until } from "@distkv/harness"
 import { setTimeout as sleep } from "node:timers/promises"
 import { readCluster } from "../replicas/Calls.ts"
 import { patienceMs } from "../replicas/Fleet.ts"
+import type { Trial } from "../replicas/Trial.ts"
 import { atMost, info } from "../run/Report.ts"
 import { secondsSince } from "../sandbox/Sandbox.ts"
-import type { Scenario } from "./Platform.ts"
+import type { Platform, Scenario } from "./Platform.ts"
 
 export const rolling = (count: number): Scenario => ({
   description: `a Kubernetes Deployment of ${count} with a readiness probe is updated`,
@@ -82,23 +83,33 @@ export const fly: Scenario = {
   }
 }
 
-export const killed = (overlaps: boolean): Scenario => ({
-  description: overlaps
-    ? "Railway starts new replicas, and then kills the old ones without notice; takeoverAfter is 10 s"
-    : "all replicas are killed, and new ones take over from the bucket after 10 s",
+/** Kills three replicas, and waits until new ones serve. Returns the time of the kill (milliseconds, monotonic). */
+const killAll = async (platform: Platform, trial: Trial, overlaps: boolean): Promise<number> => {
+  platform.set({ TAKEOVER_MS: "10000" })
+  const old = await platform.serve(3)
+  if (overlaps) await platform.serve(3)
+  await sleep(3000)
+  const killedAt = performance.now()
+  await trial.fleet.stop("SIGKILL", ...old)
+  trial.expectedClusters++
+  if (!overlaps) await platform.start(3)
+  await sleep(3000)
+  await trial.waitUntilServing()
+  trial.figures.push(info("serving again after", secondsSince(killedAt), "s"))
+  return killedAt
+}
+
+export const railway: Scenario = {
+  description: "Railway starts new replicas, and then kills the old ones without notice; takeoverAfter is 10 s",
+  run: async (platform, trial) => void await killAll(platform, trial, true)
+}
+
+export const killedWithInterval: Scenario = {
+  description: "with a backupInterval of 1 s, all replicas are killed, and new ones take over after 10 s",
   run: async (platform, trial) => {
     const { fleet, writes } = trial
-    platform.set({ TAKEOVER_MS: "10000" })
-    const old = await platform.serve(3)
-    if (overlaps) await platform.serve(3)
-    await sleep(3000)
-    const killedAt = performance.now()
-    await fleet.stop("SIGKILL", ...old)
-    trial.expectedClusters++
-    if (!overlaps) await platform.start(3)
-    await sleep(3000)
-    await trial.waitUntilServing()
-    trial.figures.push(info("serving again after", secondsSince(killedAt), "s"))
+    platform.set({ BACKUP_INTERVAL_MS: "1000" })
+    const killedAt = await killAll(platform, trial, false)
     const lost = new Set(await writes.findLost(fleet.running[0]!))
     const first = writes.acknowledged.find(({ key }) => lost.has(key))
     trial.figures.push(
@@ -107,7 +118,7 @@ export const killed = (overlaps: boolean): Scenario => ({
     )
     writes.acknowledged = writes.acknowledged.filter(({ at, key }) => !lost.has(key) || at > killedAt + 1000)
   }
-})
+}
 
 export const zones: Scenario = {
   description: "six replicas are in three zones, and the leader's zone is cut off",

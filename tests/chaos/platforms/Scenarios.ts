@@ -1,12 +1,13 @@
 /** All scenarios by name, in the order in which they run. */
-import { away, cost, gibibyte, mistake, replay, thirty } from "./Backups.ts"
+import { cost, gibibyte, mistake, replay, thirty } from "./Backups.ts"
 import {
   ecs,
   fly,
   fsGroup,
   ipv6,
-  killed,
+  killedWithInterval,
   noProbe,
+  railway,
   readyOnly,
   recreate,
   rolling,
@@ -14,7 +15,10 @@ import {
   two,
   zones
 } from "./Deployments.ts"
+import { killedOften } from "./Kills.ts"
+import { away, awayWithInterval } from "./Outages.ts"
 import type { Scenario } from "./Platform.ts"
+import { latency, requests } from "./recipes/Measurements.ts"
 import { recipeScenarios } from "./recipes/Recipes.ts"
 
 const onSeaweed = (scenario: Scenario): Scenario => ({
@@ -26,8 +30,8 @@ const onSeaweed = (scenario: Scenario): Scenario => ({
 export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ...recipeScenarios,
   ["recreate", recreate],
-  ["killed", killed(false)],
-  ["railway", killed(true)],
+  ["killed-interval", killedWithInterval],
+  ["railway", railway],
   ["ecs", ecs],
   ["no-probe", noProbe],
   ["two", two],
@@ -39,12 +43,18 @@ export const scenarios: ReadonlyMap<string, Scenario> = new Map([
   ["scale", scale],
   ...[3, 4, 8, 12].map((count): [string, Scenario] => [`rolling-${count}`, rolling(count)]),
   ["mistake", mistake],
-  ["away", away],
+  ["away", away(null)],
+  ["away-takeover", away(10_000)],
+  ["away-interval", awayWithInterval],
+  ["killed-1", killedOften(1)],
+  ["killed-3", killedOften(3)],
+  ["latency", latency],
+  ["requests", requests],
   ["thirty", thirty],
   ["cost", cost],
   ["replay", replay],
   ["gibibyte", gibibyte],
   ["seaweedfs-recreate", onSeaweed(recreate)],
-  ["seaweedfs-railway", onSeaweed(killed(true))],
+  ["seaweedfs-railway", onSeaweed(railway)],
   ["seaweedfs-mistake", onSeaweed(mistake)]
 ])

@@ -9,7 +9,7 @@ import { setTimeout as sleep } from "node:timers/promises"
 import { recordJobEvent } from "../replicas/JobAudit.ts"
 
 const { BACKUP, DISTKV_EXPECT, DISTKV_OPERATOR_TOKEN_FILE, DISTKV_PEERS = "", DISTKV_SECRET } = process.env
-const { JOB_FILE = "", TAKEOVER_MS, ZONE } = process.env
+const { BACKUP_INTERVAL_MS, ELECTION_MS, JOB_FILE = "", REDIS_PASSWORD, TAKEOVER_MS, ZONE } = process.env
 const host = hostname()
 
 const kv = await open({
@@ -21,11 +21,14 @@ const kv = await open({
   // The scenarios in `recipes` have the default, a thread.
   thread: false,
   backup: BACKUP === "" ? undefined : BACKUP,
+  backupInterval: BACKUP_INTERVAL_MS === undefined ? undefined : Number(BACKUP_INTERVAL_MS),
   takeoverAfter: TAKEOVER_MS === undefined ? undefined : Number(TAKEOVER_MS),
+  electionTimeout: ELECTION_MS === undefined ? undefined : Number(ELECTION_MS),
   zone: ZONE,
   // The audit reads through this port.
   http: { host: "0.0.0.0", port: 11_000 },
   insecureHttp: true,
+  ...REDIS_PASSWORD !== undefined && { redis: { host: "0.0.0.0", password: REDIS_PASSWORD }, insecureRedis: true },
   operatorTokenFile: DISTKV_OPERATOR_TOKEN_FILE,
   logLevel: "info"
 })
@@ -42,6 +45,10 @@ const setPatiently = (key: string, value: Uint8Array): Promise<unknown> =>
 express()
   .put("/v1/kv/:key", async ({ params: { key } }, response) => response.json(await kv.set(key, key)))
   .delete("/:prefix", async ({ params: { prefix } }, response) => response.json(await kv.deleteRange({ prefix })))
+  // The lock is never released, and outlasts every scenario.
+  .post("/lock/:name", async ({ params: { name } }, response) => {
+    response.json((await kv.tryLock(name, { ttl: "1h" }))?.token ?? null)
+  })
   .get("/status", async (_, response) => response.json(await kv.status()))
   .get("/load", async (_, response) => {
     let count = 0

@@ -4,14 +4,18 @@ import { symlinkSync } from "node:fs"
 import { join } from "node:path"
 import { build } from "rolldown"
 
-/** Writes the bundle into the directory, beside one for `thread: true`, and returns its file. */
+/** Writes the bundle into the directory, beside those of the node's and of Redis' thread, and returns its file. */
 export const bundleService = async (
   directory: string,
   service: string = join(import.meta.dirname, "service.ts")
 ): Promise<string> => {
   const file = join(directory, "service.mjs")
-  const thread = join(repository, "packages", "server", "src", "thread", "NodeThreadMain.ts")
-  for (const [input, output] of [[service, file], [thread, join(directory, "NodeThreadMain.mjs")]] as const) {
+  const programs = [
+    [service, file],
+    [join(repository, "packages/server/src/thread/NodeThreadMain.ts"), join(directory, "NodeThreadMain.mjs")],
+    [join(repository, "packages/redis/src/execution/RedisThreadMain.ts"), join(directory, "RedisThreadMain.js")]
+  ] as const
+  for (const [input, output] of programs) {
     await build({
       input,
       platform: "node",

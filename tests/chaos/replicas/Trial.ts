@@ -40,7 +40,7 @@ export class Trial implements Outcome {
   /** `recover` and `restore` each create another cluster. */
   expectedClusters = 1
   expectedVoters = 3
-  private readonly hasJob: boolean
+  hasJob: boolean
   private readonly clusterIds = new Set<string | null>()
   private readonly lost = new Set<string>()
 

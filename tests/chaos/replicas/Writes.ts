@@ -38,6 +38,13 @@ export class Writes {
     }, everyMs)
   }
 
+  /** Adds callers that each write as fast as the replica answers, until `isOver`. */
+  async press(endpoint: Endpoint, callers: number, isOver: () => boolean): Promise<void> {
+    await Promise.all(Array.from({ length: callers }, async () => {
+      while (!isOver()) await this.send(endpoint, `${prefix}${this.sent++}`)
+    }))
+  }
+
   /** The longest time without an acknowledgement between `since` and now. */
   findLongestGap(since: number): Gap {
     const times = [since, ...this.acknowledged.map(({ at }) => at).filter((at) => at >= since), performance.now()]

@@ -1,6 +1,7 @@
 /** What each of the manual's two recipes must survive without an operator, with the installed package. */
 import { isAlive, readOutput, until } from "@distkv/harness"
 import { dirname } from "node:path"
+import { setTimeout as sleep } from "node:timers/promises"
 import { urlFor } from "../../replicas/Calls.ts"
 import { patienceMs } from "../../replicas/Fleet.ts"
 import { serviceName } from "../../replicas/Hosts.ts"
@@ -108,6 +109,10 @@ const upgradeAfter = (history: History, description: string): RecipeScenario => 
     const flags = ["--endpoint", urlFor(rollout.replicas[0]!), "--token-file", trial.fleet.tokenFile]
     trial.fleet.note(await readOutput([...findDistkv(dirname(trial.setup.directory)), "upgrade", "--finish", ...flags]))
     await awaitWayBack(undefined)
+    // From now on, writes wait for the bucket. A backup that lagged would lose some of those in this pause.
+    await sleep(2500)
+    await rollout.crash()
+    await rollout.audit()
     await deploy("current", "recreate")
     await awaitWayBack(undefined)
   }
@@ -119,7 +124,7 @@ const all = {
   throws,
   "upgrade": upgradeAfter(
     histories.finished,
-    `${lastRelease} is upgraded and rolled back, in turn and all at once, and is then upgraded for good`
+    `${lastRelease} is upgraded and rolled back, in turn and all at once, and is then upgraded for good and killed`
   ),
   "upgrade-unfinished": upgradeAfter(histories.unfinished, "the same if its own upgrade was never finished")
 }

@@ -8,11 +8,11 @@ export type Release = string
 
 const findProject = (directory: string, release: Release): string => join(directory, `shop-${release}`)
 
-export const findCommand = (directory: string, release: Release): Command => {
+export const findCommand = (directory: string, release: Release, program: string = "main.mjs"): Command => {
   const project = findProject(directory, release)
   return release === "next"
     ? [process.execPath, join(project, "node_modules/.bin/next"), "start", project, "--port", "3000"]
-    : [process.execPath, join(project, "main.mjs")]
+    : [process.execPath, join(project, program)]
 }
 
 export const findDistkv = (directory: string): Command => [

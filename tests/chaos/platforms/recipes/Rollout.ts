@@ -75,6 +75,14 @@ export class Rollout {
     await this.scale(length)
   }
 
+  /** Kills all replicas at once, and starts as many. */
+  async crash(): Promise<void> {
+    const killed = this.replicas.splice(0)
+    await this.trial.fleet.stop("SIGKILL", ...killed)
+    if (this.recipe === "bucket") this.trial.expectedClusters++
+    await this.scale(killed.length)
+  }
+
   /** No replica may have logged an error, such as a lost vote or a takeover. */
   async stop(replicas: ReadonlyArray<Replica>): Promise<void> {
     // Next.js does not exit while a connection still brings requests. The plain service gets writes until its end.

@@ -159,8 +159,11 @@ export class Appender {
     const marks = this.marks.between(tail.moment, last.index)
     const [began, { recency, term }] = [this.recency.now(), this]
     const at = began.monotonic
+    const { lastAt: earlierAt, ...earlier } = headAfter(tail)
+    const lastAt = end === undefined ? earlierAt : permit.holdsCommits ? this.clock.now() : undefined
     const head = change({
-      ...headAfter(tail),
+      ...earlier,
+      ...(lastAt !== undefined && { lastAt }),
       term,
       standing: "open",
       last,

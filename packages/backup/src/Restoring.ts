@@ -26,6 +26,10 @@ export const withData = (
     ? new ChainUnusable({ message: `${chain.bucket.url} holds no backup: check the URL and its prefix` })
     : Effect.succeed({ ...tail, floor: tail.floor })
 
+/** The time of the latest state that can be restored. */
+export const findLatestTime = ({ last, lastAt = 0, moment }: Link): number =>
+  last.index > moment.index ? Math.max(moment.at, lastAt) : moment.at
+
 export const spanOfAll = (tail: Link, base: Base): Span => ({
   base,
   lastRecord: tail.number,
@@ -40,7 +44,7 @@ const findSpan = Effect.fnUntraced(function*(
 ): Effect.fn.Return<Span & { readonly at: number | null }, ChainError> {
   if (at === undefined && revision === undefined) {
     const tail = yield* withData(chain, yield* chain.readTail)
-    return { ...spanOfAll(tail, tail.base ?? tail.floor), at: tail.moment.at }
+    return { ...spanOfAll(tail, tail.base ?? tail.floor), at: findLatestTime(tail) }
   }
   // Damage after the moment does not matter.
   const last = yield* chain.findLast()
@@ -68,7 +72,8 @@ const findSpan = Effect.fnUntraced(function*(
   const { base, moment, number } = link
   if (at === undefined) return { base, lastRecord: last, index: Infinity, revision: revision!, at: null }
   const later = number === last ? undefined : (yield* chain.read(number + 1)).link.marks.findLast(isReached)
-  const mark = later ?? moment
+  const { last: { index }, lastAt = Infinity } = link
+  const mark = later ?? (lastAt <= at && index > moment.index ? { at: lastAt, index } : moment)
   return {
     base,
     lastRecord: later === undefined ? number : number + 1,
@@ -140,8 +145,9 @@ const verifyUpTo = Effect.fnUntraced(function*(
   chain: Chain,
   tail: Link & { readonly floor: Base }
 ): Effect.fn.Return<ChainReport, ChainError> {
-  const { clusterId, floor, moment: latest, number, standing } = tail
-  let [snapshots, oldest] = [0, latest]
+  const { clusterId, floor, moment, number, standing } = tail
+  const latest = { ...moment, at: findLatestTime(tail) }
+  let [snapshots, oldest] = [0, moment]
   let before: Link | null = null
   yield* Stream.runForEach(
     readRecords(chain, firstKept(floor), number),

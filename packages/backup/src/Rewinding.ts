@@ -4,16 +4,16 @@
  *
  * Invariant (I156): its revisions begin above all that the chain's cluster can have had, and no moment is removed.
  */
-import type { MalformedSnapshot, StateStore } from "@distkv/core"
+import type { MalformedSnapshot, StartError } from "@distkv/core"
 import { drawChance, drawClusterId, renewedHeader, SnapshotRenewal } from "@distkv/core/internal/backup"
 import { Clock, Effect, type Scope, Stream } from "effect"
 import type { Chain, ChainError } from "./chain/Chain.ts"
 import { uploadParts } from "./chain/Parts.ts"
 import { ChainUnusable, type Head, headOfEpoch, type Link, withBase } from "./chain/Record.ts"
-import { aboveLostWrites } from "./Epoch.ts"
+import { aboveLostWrites, type Scratch } from "./Epoch.ts"
 import { readMomentTime } from "./MomentClock.ts"
-import type { ReplayError } from "./Replay.ts"
-import { type Moment, restoreMoment, withData } from "./Restoring.ts"
+import { replay, type ReplayError } from "./Replay.ts"
+import { type Moment, restoreMoment, spanOfAll, withData } from "./Restoring.ts"
 import type { Uploaded } from "./SnapshotUpload.ts"
 
 export interface Rewound {
@@ -24,6 +24,8 @@ export interface Rewound {
   /** The last revision before the change, which can still be restored. */
   readonly undoRevision: number
 }
+
+type RewindError = ReplayError | MalformedSnapshot | StartError
 
 /** A cluster that still runs may win the next number a few times. */
 const attempts = 10
@@ -54,13 +56,12 @@ const publish = Effect.fnUntraced(function*(
   }
 })
 
-/** `scratch` is an empty store. If the moment cannot be restored, nothing is changed. */
-export const rewindChain = Effect.fnUntraced(function*(
+const rewind = Effect.fnUntraced(function*(
   chain: Chain,
   moment: Moment,
-  scratch: StateStore["Service"]
-): Effect.fn.Return<Rewound, ReplayError | MalformedSnapshot, Scope.Scope> {
-  const { at, header, pieces, revision } = yield* restoreMoment(chain, moment, scratch)
+  scratch: Scratch
+): Effect.fn.Return<Pick<Rewound, "at" | "revision"> & { readonly before: Link }, RewindError, Scope.Scope> {
+  const { at, header, pieces, revision } = yield* restoreMoment(chain, moment, yield* scratch)
   const tail = yield* withData(chain, yield* chain.readTail)
   const nowMs = yield* readMomentTime(yield* Clock.Clock, chain.bucket)
   const beginning = { nowMs, minRevision: aboveLostWrites(tail), chance: yield* drawChance }
@@ -74,6 +75,31 @@ export const rewindChain = Effect.fnUntraced(function*(
   const parts = yield* uploadParts(chain, tail.number + 1, Stream.concat(renewed, convert(() => renewal.end().rest)))
   const { last: { index }, revision: first } = renewedHeader(header, into)
   const uploaded = { base: { ...parts, index }, mark: { at: nowMs, index, revision: first } }
-  const before = yield* publish(chain, tail, into.clusterId, uploaded)
-  return { oldClusterId: tail.clusterId, revision, at, undoRevision: before.moment.revision }
+  return { at, revision, before: yield* publish(chain, tail, into.clusterId, uploaded) }
 }, Effect.scoped)
+
+/** The last entries of a killed cluster have no mark, so only a replay tells their revision. */
+const findLastRevision = (chain: Chain, link: Link, scratch: Scratch): Effect.Effect<number> => {
+  const { base, last, moment } = link
+  if (base === null || last.index <= moment.index) return Effect.succeed(moment.revision)
+  return Effect.scoped(Effect.flatMap(scratch, (store) => replay(chain, spanOfAll(link, base), store))).pipe(
+    Effect.map(({ machine }) => machine.revision),
+    // The chain has been changed, so the caller must learn of that.
+    Effect.catch(({ message }) =>
+      Effect.as(
+        Effect.logWarning(`the writes after revision ${moment.revision} cannot be read: ${message}`),
+        moment.revision
+      )
+    )
+  )
+}
+
+/** If the moment cannot be restored, nothing is changed. */
+export const rewindChain = Effect.fnUntraced(function*(
+  chain: Chain,
+  moment: Moment,
+  scratch: Scratch
+): Effect.fn.Return<Rewound, RewindError> {
+  const { before, ...rewound } = yield* rewind(chain, moment, scratch)
+  return { ...rewound, oldClusterId: before.clusterId, undoRevision: yield* findLastRevision(chain, before, scratch) }
+})

@@ -61,6 +61,24 @@ describe("after the loss of all replicas", () => {
     world.replicas.call(leaderOf(world), (kv) => kv.leases.keepAlive(id))
   })
 
+  // fails-with: last-writes-have-no-time
+  it("a restore by time has the last write, and so has the undoing of a rewind", () => {
+    const world = backedUp({}, 1)
+    const first = write(world, "b")
+    world.replicas.run(30 * T)
+    const before = wallClock(world)
+    const last = write(world, "c")
+    world.kill()
+    const after = wallClock(world)
+    assert.isAbove(world.verify().latest.at, before)
+    const { undoRevision } = world.rewind({ revision: first })
+    assert.strictEqual(undoRevision, last)
+    assert.deepStrictEqual(
+      [{ at: before }, { at: after }, { revision: last }].map((moment) => restoredKeys(world, moment).join("")),
+      ["ab", "abc", "abc"]
+    )
+  })
+
   // fails-with: commits-before-the-first-snapshot
   it("nothing was acknowledged before the first snapshot", () => {
     const world = new BucketWorld({ expect: 1 })
@@ -113,7 +131,7 @@ describe("while the bucket is away", () => {
       world.replicas.call(id, (kv) => kv.leases.keepAlive(lease))
     }
     assert.strictEqual(world.replicas.node(leader).disk.last, last)
-    assert.isFalse(world.replicas.status(leader)!.ready.storage)
+    assert.include(world.replicas.status(leader)!.ready, { bucket: false, storage: true })
     assert.include(backupOf(world).problem, "did not answer")
     assert.isAbove(backupOf(world).ageMs!, 5 * T)
     world.bucket.heal()
@@ -142,6 +160,19 @@ describe("while the bucket is away", () => {
     assert.isTrue(isServed(world, leader, (kv) => kv.get("a", { consistency: "stale" })))
     world.bucket.heal()
     world.replicas.until("a write", () => isServed(world, leaderOf(world), (kv) => kv.set("b", "")), 60 * T)
+  })
+
+  // fails-with: held-keep-alive-has-no-deadline
+  it("the first keep-alive of a lease from an earlier leader fails by its deadline", () => {
+    const world = backedUp()
+    const { id } = world.replicas.call(leaderOf(world), (kv) => kv.leases.grant({ ttl: 30 * T }))
+    const next = followerOf(world)
+    world.replicas.call(next, (kv) => kv.transferLeadership(next))
+    world.replicas.run(3 * T)
+    world.bucket.isAway = true
+    const began = world.replicas.now
+    assert.strictEqual(failureOf(world, next, (kv) => kv.leases.keepAlive(id))._tag, "DeadlineExceeded")
+    assert.isBelow(world.replicas.now - began, 6 * T)
   })
 
   // fails-with: leader-without-uploads-stays
@@ -272,10 +303,10 @@ it("a paused leader acknowledges no write whose record has got a pruned number",
 // fails-with: uploaded-writes-get-no-moment
 it("a restore finds the last write by its time", () => {
   const world = backedUp({}, 1)
-  write(world, "b")
+  const revision = write(world, "b")
   world.replicas.run(2 * T)
   const at = wallClock(world)
-  assert.deepStrictEqual(restoredKeys(world, { at }), ["a", "b"])
+  assert.strictEqual(world.verify().latest.revision, revision)
   world.replicas.run(30 * T)
   write(world, "c")
   assert.deepStrictEqual([restoredKeys(world, { at }), restoredKeys(world)], [["a", "b"], ["a", "b", "c"]])

@@ -158,8 +158,10 @@ export interface Readiness {
   readonly leader: boolean
   /** The node has applied everything that was committed an election timeout ago, and is not receiving a snapshot. */
   readonly applied: boolean
-  /** The storage works, has not stalled, and has free space. A leader whose writes wait for the bucket reaches it. */
+  /** The storage works, has not stalled, and has free space. */
   readonly storage: boolean
+  /** Present, and false, only on a leader whose writes wait for a bucket that it cannot reach. */
+  readonly bucket?: boolean
   /** The node is not shutting down. */
   readonly open: boolean
   /** This node is a member of a cluster that does not refuse it, and has finished its upgrade to 0.9.0. */

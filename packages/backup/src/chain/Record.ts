@@ -75,6 +75,8 @@ const Head = Schema.Struct({
   marks: Schema.Array(Mark),
   moment: Mark,
   setbacks: Schema.optionalKey(Schema.Array(Setback)),
+  /** When `last` was uploaded, if a write waited for that. Its mark comes later, and never if its writer is killed. */
+  lastAt: Schema.optionalKey(Count),
   /** The writer's revision, which the chain may not have reached. */
   reached: Count,
   /** The latest snapshot, and the oldest one that is kept; null until the chain has data. */

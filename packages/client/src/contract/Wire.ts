@@ -190,6 +190,7 @@ export const ReadinessJson = Schema.Struct({
   open: Schema.Boolean,
   member: Schema.Boolean,
   /** Only on a replica. */
+  bucket: Schema.optionalKey(Schema.Boolean),
   voters: Schema.optionalKey(Schema.Boolean)
 })
 

@@ -13,9 +13,9 @@ export const readRole = (headers: ReplyHeaders): NodeRole | undefined => {
 export const judgeReadiness = (status: number, body: string): boolean | undefined => {
   if (status === 200) return true
   const failed = /^not ready: (.*)/.exec(body)?.[1]
-  // A cluster that still waits for some of its voters serves calls, and so does a node whose disk is full.
+  // A cluster that still waits for some of its voters serves calls, and so does a node without space or its bucket.
   if (status === 503 && failed !== undefined) {
-    return failed.split(", ").every((check) => ["voters", "storage"].includes(check))
+    return failed.split(", ").every((check) => ["voters", "storage", "bucket"].includes(check))
   }
   // The node refuses this caller. A call will show why.
   return errorOf(body) === undefined ? undefined : status < 500

@@ -27,6 +27,7 @@ const lacks: Readonly<Record<keyof Readiness, string>> = {
   open: "the node is closing",
   storage: "the node's disk is full, has stalled or has failed; " +
     "if it is full, add space, delete keys, raise the quota or lower the disk reserve",
+  bucket: "writes wait for their upload, and the bucket cannot be written",
   member: "the node is not a member of a cluster",
   leader: "the cluster has no leader",
   applied: "the node is catching up",

@@ -30,8 +30,8 @@ export const readiness = (node: NodeState, failed: boolean, closing: boolean): R
       : node.leader !== null && now - node.election.leaderContactAt < parts.electionTimeout,
     applied: node.receiving.progress === null && node.receiving.room.discardedFor === null &&
       parts.permit?.awaitsComparison !== true && commitLag.isWithin(parts.electionTimeout, commit, applied, now),
-    storage: !failed && !node.diskSpace.isFull && !node.diskSpeed.isStalled &&
-      node.leadership?.uploads.isOutage !== true,
+    storage: !failed && !node.diskSpace.isFull && !node.diskSpeed.isStalled,
+    ...(node.leadership?.uploads.isOutage === true && { bucket: false }),
     open: !closing,
     member: node.ownMembership.refused === null && node.ownMembership.isCommittedMember(node.id) &&
       !isBelowFloor(node.membership) && !isBelowFloor(node.machine.membership),

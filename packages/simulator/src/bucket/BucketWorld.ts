@@ -216,7 +216,7 @@ export class BucketWorld {
   }
 
   rewind(moment: Moment): Rewound {
-    return this.command((chain) => Effect.flatMap(scratch, (store) => rewindChain(chain, moment, store)))
+    return this.command((chain) => rewindChain(chain, moment, scratch))
   }
 
   private makeNoteFile(id: string): NoteFile {

@@ -124,8 +124,8 @@ export class LeaseKeeper {
     if (!this.hasBeat) return
     this.hasBeat = false
     if (mayEnd) this.writeNotes()
-    // No round ends these requests while this leader lacks its permit.
-    if (!mayServe(this.node)) this.sweep()
+    // No round ends these requests while this leader lacks its permit, or cannot commit.
+    if (!mayServe(this.node) || this.held.length > 0) this.sweep()
     const wasPaused = now - this.lastBeatAt > parts.electionTimeout / 2 && !this.storeClock.isSkipping
     this.lastBeatAt = now
     if (!mayEnd || (wasPaused && this.pauses++ < maxPauses)) {

@@ -90,13 +90,14 @@ export const verifyBucket = Effect.fnUntraced(function*({ json, url: given }: Ur
 })
 
 export const declareBucketDead = Effect.fnUntraced(function*({ json, url: given }: UrlFlags) {
-  const { chain, declareDead } = yield* connect(given)
+  const { chain, declareDead, findLatestTime } = yield* connect(given)
   const { url } = chain.bucket
-  const { base, clusterId, moment, standing } = yield* Effect.mapError(declareDead(chain), asFailure)
+  const tail = yield* Effect.mapError(declareDead(chain), asFailure)
+  const { base, clusterId, moment, standing } = tail
   if (json) return yield* printJson({ url, oldClusterId: clusterId, standing, revision: String(moment.revision) })
   const outlook = base === null
     ? `It wrote no snapshot to ${url}, so empty replicas now start without data`
-    : `Empty replicas now start from ${url}, as of ${timeText(moment.at)}`
+    : `Empty replicas now start from ${url}, as of ${timeText(findLatestTime(tail))}`
   yield* printLine(
     standing === "dead"
       ? `cluster ${clusterId} is declared dead. ${outlook}`
@@ -116,7 +117,7 @@ export const rewindBucket = Effect.fnUntraced(function*({ at, atRevision, json, 
       )
   )
   const { oldClusterId, revision, undoRevision, ...moment } = yield* Effect.mapError(
-    Effect.flatMap(openScratch(folder), (scratch) => rewindChain(chain, { at, revision: atRevision }, scratch)),
+    rewindChain(chain, { at, revision: atRevision }, openScratch(folder)),
     asFailure
   )
   const time = moment.at === null ? null : timeText(moment.at)

@@ -19,6 +19,7 @@ const findIllness = Effect.fnUntraced(function*({ state, status }: Shared, query
   if (!ready.storage && !isStalled && !query.getAll("exclude").includes("NOSPACE")) return "ALARM NOSPACE"
   if (query.get("serializable") === "true") return null
   if (isStalled) return "DISK STALLED"
+  if (ready.bucket === false) return "BUCKET UNREACHABLE"
   if (!ready.leader) return "RAFT NO LEADER"
   return ready.applied ? null : "RAFT BEHIND"
 }, Effect.orElseSucceed(() => "SERVER STOPPED"))

@@ -1,5 +1,5 @@
 /** With `ephemeral`, nobody sees a write before the bucket has it (I311). */
-import { DistKv, type DistKvError, type LeaseId, Op, type SettingsInput } from "@distkv/core"
+import { DistKv, type LeaseId, Op, type SettingsInput } from "@distkv/core"
 import { BucketWorld, finishUpgrade, T } from "@distkv/simulator/internal"
 import { assert, describe, it } from "@effect/vitest"
 import { Effect } from "effect"
@@ -7,17 +7,19 @@ import { recordKey, recordsPrefix } from "../src/chain/Chain.ts"
 import { snapshotsPrefix } from "../src/chain/Parts.ts"
 import { backedUp, backupOf, isServed, keysOf, leaderOf, lossy, restoredKeys, wallClock, write } from "./worlds.ts"
 
-type Call<A> = (kv: DistKv["Service"]) => Effect.Effect<A, DistKvError>
+type Failure = { readonly _tag: string; readonly reason?: unknown }
+type Call<A, E = Failure> = (kv: DistKv["Service"]) => Effect.Effect<A, E>
 
 const takeoverAfter = 8 * T
 const putMs = 60
 
 const followerOf = (world: BucketWorld): string => world.replicas.all.find(({ id }) => id !== leaderOf(world))!.id
 
-const failureOf = <A>(world: BucketWorld, id: string, call: Call<A>): DistKvError =>
+const failureOf = <A>(world: BucketWorld, id: string, call: Call<A>): Failure =>
   world.replicas.call(id, (kv) => Effect.flip(call(kv)))
 
-const start = <A>(world: BucketWorld, id: string, call: Call<A>) => world.replicas.node(id).fork(DistKv.use(call))!
+const start = <A, E>(world: BucketWorld, id: string, call: Call<A, E>) =>
+  world.replicas.node(id).fork(DistKv.use(call))!
 
 const replaceAll = (world: BucketWorld): void => {
   world.kill()

@@ -60,6 +60,8 @@ export interface Status {
     readonly leader: boolean
     readonly applied: boolean
     readonly storage: boolean
+    /** Present, and false, only on a leader whose writes wait for a bucket that it cannot reach. */
+    readonly bucket?: boolean
     readonly open: boolean
     readonly member: boolean
     readonly voters?: boolean

@@ -27,6 +27,7 @@ const serveRedis = ({ replicas }: BucketWorld): () => SimClient => {
       findBackend: () => backend,
       findHistorySpace: () => calls.historySpace,
       findInstantReads: () => calls.instantReads,
+      readLevel: () => calls.readLevel(),
       channels: new Channels(),
       run: (name, ...args) => Effect.sync(() => call(name, args) as never),
       wallMs: () => Math.floor(now()),

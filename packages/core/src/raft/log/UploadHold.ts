@@ -5,7 +5,8 @@
  * founding entry is exempt, because the first snapshot needs a state.
  *
  * The hold is on from when any voter wants it until none does, and the note `bucket` tells that to later leaders. The
- * removal of that note is held too. So a state that was restored with the note has all that any caller has seen.
+ * removal of that note is held too. So a state that was restored with the note has all that any caller has seen, unless
+ * a leader without a bucket has outlived all voters that wanted the hold.
  */
 import { Overloaded } from "../../DistKvError.ts"
 import type { NodeId } from "../../domain/Identity.ts"

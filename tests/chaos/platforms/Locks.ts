@@ -2,7 +2,7 @@
 import { Redis } from "ioredis"
 import { makeSecret, type Replica } from "../replicas/Fleet.ts"
 import type { Trial } from "../replicas/Trial.ts"
-import { atLeast, atMost } from "../run/Report.ts"
+import { atLeast } from "../run/Report.ts"
 import type { Platform } from "./Platform.ts"
 
 /** Tries to take the lock with this number. Returns whether it was granted. */
@@ -20,7 +20,6 @@ export class Locks {
   private readonly checked: Record<Kind, number> = { "tryLock": 0, "SET NX": 0 }
   private next = 0
   private token = 0
-  private grantedTwice = 0
 
   /** Replicas that start later serve Redis. */
   constructor(platform: Platform, trial: Trial) {
@@ -44,17 +43,16 @@ export class Locks {
     return this.withEachKind(replica, async (kind, take) => {
       const numbers = this.granted[kind].slice(this.checked[kind])
       this.checked[kind] += numbers.length
-      for (const number of numbers) if (await take(number)) this.grantedTwice++
+      for (const number of numbers) {
+        this.trial.check(!await take(number), `${kind} has granted the lock ${number} twice`)
+      }
     })
   }
 
   conclude(leastOfEachKind: number): void {
-    this.trial.figures.push(
-      ...kinds.map((kind) =>
-        atLeast(`locks by ${kind}, tried again after a kill`, this.checked[kind], leastOfEachKind, "")
-      ),
-      atMost("locks granted twice", this.grantedTwice, 0, "")
-    )
+    for (const kind of kinds) {
+      this.trial.figures.push(atLeast(`locks by ${kind}, tried again`, this.checked[kind], leastOfEachKind, ""))
+    }
   }
 
   private async withEachKind(replica: Replica, work: (kind: Kind, take: Take) => Promise<void>): Promise<void> {

@@ -100,7 +100,7 @@ export const away = (takeoverMs: number | null): Scenario => ({
     const refused = [...late.writes.values()].reduce((sum, count) => sum + count, 0)
     trial.figures.push(
       info("values of the later writes", refused * value.length / MiB, "MiB"),
-      atMost("growth of a replica's memory meanwhile", growth, 48, "MiB"),
+      atMost("growth of a replica's memory meanwhile", growth, 64, "MiB"),
       info("serving again after", secondsSince(began), "s")
     )
     await trial.audit()

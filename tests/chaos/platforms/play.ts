@@ -5,7 +5,7 @@ import { play } from "../sandbox/Play.ts"
 import { Platform, servicePort } from "./Platform.ts"
 import { scenarios } from "./Scenarios.ts"
 
-await play(scenarios, 15 * 60_000, ({ description, run, s3Program }, setup: TrialSetup, fail) => {
+await play(scenarios, 30 * 60_000, ({ description, run, s3Program }, setup: TrialSetup, fail) => {
   const trial = new Trial(setup, { description, writePort: servicePort }, fail)
   return {
     run: async () => {

@@ -185,6 +185,7 @@ describe("while the bucket is away", () => {
     start(world, old, (kv) => kv.set("b", ""))
     world.replicas.until("another leader", () => (world.replicas.leader?.id ?? old) !== old, 180 * T)
     write(world, "c")
+    assert.include(restoredKeys(world), "c")
   })
 })
 

@@ -8,6 +8,7 @@
  */
 import { monotonicMs } from "@distkv/core/internal/backup"
 import type { Clock } from "effect"
+import { readWallClock } from "../Marks.ts"
 
 const listEveryMs = 5000
 
@@ -29,7 +30,7 @@ export class Recency {
   }
 
   now(): Instant {
-    return { monotonic: monotonicMs(this.clock), wall: this.clock.currentTimeMillisUnsafe() }
+    return { monotonic: monotonicMs(this.clock), wall: readWallClock(this.clock) }
   }
 
   /** A list that began then has found the tail. */

@@ -21,7 +21,7 @@ it.each([1, 2, 3, 4])("no job that has started is lost: seed %i", (seed) => {
         ;(isLast ? finished : started).add(data)
         return isLast ? Effect.void : Effect.never
       }, { concurrency: 100, leaseTtl: 5 * T })
-      yield* isLast
+      return yield* isLast
         ? Effect.never
         : Effect.forever(Effect.delay(Effect.ignore(Effect.suspend(() => queue.add(++added))), T / 5))
     }))

@@ -1,4 +1,4 @@
-/** Writes after its bucket has gone, which `backupInterval` allows, and ends in the way that its first argument names. */
+/** Writes after its bucket has gone, without waiting for it, and ends in the way that its first argument names. */
 import { renameSync, writeFileSync } from "node:fs"
 import { fileURLToPath } from "node:url"
 import { open } from "./built.ts"

@@ -212,6 +212,21 @@ describe("the setting", () => {
     assert.isFalse(waits(world))
   })
 
+  // fails-with: leader-without-a-bucket-stays
+  it("makes a leader without a bucket give way, before it commits anything", () => {
+    const world = backedUp()
+    const node = world.replicas.node(followerOf(world))
+    world.withoutBucket.add(node.id)
+    node.crash()
+    node.start()
+    world.replicas.awaitWhole()
+    start(world, node.id, (kv) => kv.transferLeadership(node.id))
+    const { term } = world.replicas.leader!
+    world.replicas.until("two elections", () => (world.replicas.leader?.term ?? 0) >= term + 2, 10 * T)
+    world.replicas.call(node.id, (kv) => kv.set("b", ""))
+    assert.include(restoredKeys(world), "b")
+  })
+
   // fails-with: hold-begins-during-an-upgrade
   it("begins when the upgrade is finished", () => {
     const world = new BucketWorld()

@@ -76,7 +76,8 @@ export const describeLack = (node: NodeState, replica: ReplicaState): string | n
   if (away !== "") {
     return `no contact with ${away}, of ${voters.length} voters. Unless that is only a restart, ${next}`
   }
-  const risk = voters.length === 1 ? `, and ends if ${voters[0]?.id} is lost, whose disk alone acknowledges writes` : ""
+  const disk = node.parts.permit?.wantsHold === true ? "" : ", whose disk alone acknowledges writes"
+  const risk = voters.length === 1 ? `, and ends if ${voters[0]?.id} is lost${disk}` : ""
   return voters.length < expect ? `the cluster has ${voters.length} of ${expect} voters${risk}: ${next}` : null
 }
 

@@ -47,6 +47,8 @@ export class BucketWorld {
   /** The option `cluster` of new replicas, and that of each replica at its next start. */
   name: string | null = null
   readonly names = new Map<string, string | null>()
+  /** These replicas lack the option `backup` at their next start. */
+  readonly withoutBucket: Set<string> = new Set()
   /** While this is true, replicas may stop because their volumes are old. */
   hasOldVolumes = false
   /** True while all replicas have had settings by which writes wait for their upload. */
@@ -65,7 +67,7 @@ export class BucketWorld {
       checksRaft: false,
       hasBucket: true,
       services: (host) =>
-        Context.make(
+        this.withoutBucket.has(host.label) ? Context.empty() : Context.make(
           MakeBackup,
           backupTo({
             bucket: this.bucket.client(host),

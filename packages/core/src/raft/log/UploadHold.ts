@@ -14,6 +14,7 @@ import { mayAwaitUploads } from "../../domain/LogRules.ts"
 import { type Membership, voterIds } from "../../domain/Membership.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { findOldestRead } from "../../store/findOldestRead.ts"
+import type { LeadershipTransfer } from "../membership/LeadershipTransfer.ts"
 import type { PromotionCheck } from "../membership/PromotionCheck.ts"
 import { readNote } from "../notes/Notes.ts"
 import type { NoteWriter } from "../notes/NoteWriter.ts"
@@ -52,13 +53,6 @@ export class UploadHold {
     return this.stuckSince !== null && this.node.now - this.stuckSince > outageMs
   }
 
-  /** True if this node has no bucket, so that a voter which `wants` the hold must lead. */
-  get needsOtherLeader(): boolean {
-    return this.isOn && this.node.parts.permit === undefined
-  }
-
-  readonly wants = (id: NodeId): boolean => this.promotion.reports.get(id)?.awaitsUploads === true
-
   /** The index up to which the entries that a quorum holds may be committed. */
   limit(agreed: LogIndex): LogIndex {
     const { commit, membership, now, parts: { permit } } = this.node
@@ -70,14 +64,15 @@ export class UploadHold {
     return index
   }
 
-  /** Called with every heartbeat. `notes` is null while no entry may be added. */
-  beat(notes: NoteWriter | null): void {
-    const { membership, now } = this.node
+  /** Called with every heartbeat. A leader without a bucket gives way to a voter that wants the hold. */
+  beat(notes: NoteWriter, transfer: Pick<LeadershipTransfer, "handTo" | "isUnderWay">): void {
+    const { membership, now, parts: { permit } } = this.node
     this.decide()
     this.stuckSince = this.holdsWrites ? this.stuckSince ?? now : null
-    if (notes === null || !mayAwaitUploads(membership)) return
+    if (transfer.isUnderWay || !mayAwaitUploads(membership)) return
     if (this.isWanted) notes.write("bucket", [1])
     else if (this.listOthers().every((id) => this.promotion.reports.has(id))) notes.write("bucket", null)
+    if (this.isOn && permit === undefined) transfer.handTo(this.wants)
   }
 
   /**
@@ -93,6 +88,8 @@ export class UploadHold {
       "this txn writes and reads the history, which is being uploaded to the bucket first; try again later"
     return new Overloaded({ message, reason: "bucket", retryAfterMs: 1000 })
   }
+
+  private readonly wants = (id: NodeId): boolean => this.promotion.reports.get(id)?.awaitsUploads === true
 
   private get isWanted(): boolean {
     return this.node.parts.permit?.wantsHold === true || this.listOthers().some(this.wants)

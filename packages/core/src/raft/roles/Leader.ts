@@ -325,21 +325,17 @@ export class Leader implements Leadership, RoleBehaviour {
     if (this.transfer.tick()) this.proposals.takeParked()
     this.disks.beat()
     this.catchingUp.beat(() => this.proposals.takeParked())
-    this.uploads.beat(this.transfer.isUnderWay ? null : this.log.notes)
-    if (this.uploads.needsOtherLeader) this.transfer.handTo(this.uploads.wants)
+    this.uploads.beat(this.log.notes, this.transfer)
     this.gate.refuseLate()
     this.space.update()
     this.health.offer()
-    if (node.replica?.isLeaving === true) this.handOverBeforeClosing()
+    // The next leader takes the vote of one that closes. If all voters close, this one stays the leader.
+    if (node.replica?.isLeaving === true && this.mayChange && !node.memberships.isChanging) {
+      this.transfer.handTo(this.departures.isStaying)
+    }
     if (!this.transfer.isUnderWay) this.log.history.cut()
     this.indexes.advance(true)
     this.digestCheck.tick()
-  }
-
-  /** The next leader takes this node's vote. If all voters close, this one stays the leader. */
-  private handOverBeforeClosing(): void {
-    const { node } = this
-    if (this.mayChange && !node.memberships.isChanging) this.transfer.handTo(this.departures.isStaying)
   }
 
   private readonly withholdsMs = (id: NodeId): number => this.changes.promotion.reports.get(id)?.withholdsMs ?? 0

@@ -227,18 +227,23 @@ describe("the setting", () => {
     assert.include(restoredKeys(world), "b")
   })
 
-  // fails-with: hold-begins-during-an-upgrade
-  it("begins when the upgrade is finished", () => {
+  // fails-with: hold-begins-during-an-upgrade, reports-the-hold-to-older-leaders
+  it("begins when the upgrade is finished, and is not in any report before, which 0.9.0 would refuse", () => {
     const world = new BucketWorld()
+    let isReported = false
+    world.replicas.network.filter = ({ message }) => {
+      isReported ||= "awaitsUploads" in message
+      return "deliver"
+    }
     world.replicas.network.levels.set(5)
     world.add(3)
     world.replicas.awaitWhole()
     world.replicas.network.levels.set(6)
     world.replicas.run(3 * T)
-    assert.isFalse(waits(world))
+    assert.deepStrictEqual([waits(world), isReported], [false, false])
     world.replicas.node(leaderOf(world)).fork(finishUpgrade)
     world.replicas.run(3 * T)
-    assert.isTrue(waits(world))
+    assert.deepStrictEqual([waits(world), isReported], [true, true])
   })
 })
 

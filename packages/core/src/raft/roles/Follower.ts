@@ -6,6 +6,7 @@
  * holds for empty and repeated appends too.
  */
 import type { NodeId } from "../../domain/Identity.ts"
+import { mayAwaitUploads } from "../../domain/LogRules.ts"
 import type { Envelope, PeerMessageOf } from "../../domain/PeerMessage.ts"
 import type { LogId, LogIndex } from "../../domain/Position.ts"
 import { logStart } from "../../domain/Position.ts"
@@ -272,7 +273,8 @@ export class Follower implements RoleBehaviour {
       ...(withholdsMs(node) > 0 ? { withholdsMs: Math.floor(withholdsMs(node)) } : {}),
       ...(node.parts.countDowntime ? { wallMs: node.parts.wallClock() } : {}),
       ...(node.now < this.starvedUntil ? { starved: true } : {}),
-      ...(node.parts.permit?.wantsHold === true ? { awaitsUploads: true } : {}),
+      // A leader of 0.9.0 closes the connection at a field that it does not know.
+      ...(node.parts.permit?.wantsHold === true && mayAwaitUploads(node.membership) ? { awaitsUploads: true } : {}),
       level: node.parts.level(),
       ...reportClock(node),
       watched: this.watched.report(),

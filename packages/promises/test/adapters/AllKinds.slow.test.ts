@@ -25,7 +25,7 @@ forEachKind((store) => {
     const data = { user: "ann", cookie: { originalMaxAge: hour } }
     await promisify(sessions.set.bind(sessions))("a", data)
     await new Promise<void>((done) => sessions.touch("a", { ...data, cookie: { originalMaxAge: 10 * hour } }, done))
-    expect((await store().get("session/a"))!.ttl! / hour).toBeCloseTo(11)
+    expect((await store().get("session/a"))!.ttl! / hour).toBeCloseTo(10)
     expect(await promisify(sessions.all.bind(sessions))()).toEqual([{ ...data, id: "a" }])
   })
 

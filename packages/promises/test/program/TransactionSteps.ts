@@ -16,6 +16,10 @@ export const transactionSteps: Steps = {
       await see(Promise.all([tx.get(`${own}a`), typed.get("old"), typed.getEntry("new"), typed.list({ reverse })]))
       return await tx.list({ prefix: own, limit: 2, reverse })
     }, draw.options()))
+    await kv.transaction(async (tx) => {
+      await kv.outsideTransaction(() => kv.set(`${own}outside`, "4", { timeout: "60s" }))
+      tx.set(`${own}inside`, "5")
+    }, { timeout: "60s" })
     await see(kv.list({ prefix: own, timeout: "60s" }))
   }
 }

@@ -39,6 +39,13 @@ const ranges = (sample: (range: Range, query: string) => Sample, all: Range = { 
   ]
 }
 
+/** A delete with one bound is refused for everybody, so those ranges get a second one. */
+const deletedRanges = (sample: (range: Range, query: string) => Sample): ReadonlyArray<Sample> =>
+  ranges((range, query) => {
+    if ("from" in range === "to" in range) return sample(range, query)
+    return sample({ from: "a", to: "z", ...range }, `${query}&${"to" in range ? "from=a" : "to=z"}`)
+  })
+
 export const claim = {
   lease: null,
   limit: 1,
@@ -56,7 +63,7 @@ const txns: ReadonlyArray<Sample> = [
   read("/v1/txn", { body: { if: [{ key, target: "version", op: "=", operand: 1 }] } }),
   ...ranges((empty) => read("/v1/txn", { body: { if: [{ empty }] } })),
   ...ranges((list) => read("/v1/txn", { body: { then: [{ list }] } }), {}),
-  ...ranges((deleteRange) => write("/v1/txn", { body: { then: [{ deleteRange }] } })),
+  ...deletedRanges((deleteRange) => write("/v1/txn", { body: { then: [{ deleteRange }] } })),
   ...["then", "else"].flatMap((branch) => [
     read("/v1/txn", { body: { [branch]: [{ get: { key: own } }, { get: { key } }] } }),
     write("/v1/txn", { body: { [branch]: [{ set: { key, value } }] } }),
@@ -80,7 +87,7 @@ export const samples: Readonly<Record<string, ReadonlyArray<Sample>>> = {
     ...ranges((_, query) => read(`/v1/kv?${query}`, lines), {})
   ],
   "PUT /v1/kv": [write("/v1/kv", { body: { entries: [{ key: own, value }, { key, value }] } })],
-  "DELETE /v1/kv": ranges((_, query) => write(`/v1/kv?${query}`)),
+  "DELETE /v1/kv": deletedRanges((_, query) => write(`/v1/kv?${query}`)),
   "POST /v1/txn": txns,
   "POST /v1/increment": [write("/v1/increment", { body: { key: "AREA/n" } })],
   "GET /v1/watch": [read(`/v1/watch?key=${key}`), ...ranges((_, query) => read(`/v1/watch?${query}`))],

@@ -2,7 +2,7 @@
 import type { Entry } from "./Keys.ts"
 
 /** What was short when a call got `Overloaded`. The reference of limits has the remedy for each. */
-export type OverloadReason = "load" | "cpu" | "disk" | "memory" | "follower" | "takeover" | "limit" | "quota"
+export type OverloadReason = "load" | "cpu" | "disk" | "memory" | "follower" | "takeover" | "bucket" | "limit" | "quota"
 
 /** The codes of errors, each with its own fields. */
 export type ErrorFields =

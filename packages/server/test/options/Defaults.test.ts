@@ -74,5 +74,5 @@ it.effect("writing out a listed default changes no setting, and another value do
 
 it("any other default with a number is called automatic, or depends on something that it names", () => {
   const others = rows.filter(({ cell, value }) => value === undefined && /^(\d|with )/.test(cell))
-  assert.deepStrictEqual(others.map(({ path }) => path), ["redis.maxMemory", "replaceAfter"])
+  assert.deepStrictEqual(others.map(({ path }) => path), ["redis.maxMemory", "replaceAfter", "backupInterval"])
 })

@@ -16,7 +16,8 @@ const refuse = (isCold: boolean, isStarved: boolean): ReadonlyArray<Overloaded> 
   const machine = { dirtyBytes: 0, checkpointMemoryBound: 2 ** 20 }
   const node = { id: "n1", now: 0, machine, parts: { cpu: { isStarved }, maxDirtyBytes: 1 }, writes }
   const memory = { holdsWrites: true, cold: { holdsWrites: isCold } }
-  const leader = { catchingUp: { slowdown: null }, disks: { holdsWrites: false }, log: { memory } }
+  const open = { holdsWrites: false }
+  const leader = { catchingUp: { slowdown: null }, disks: open, uploads: open, log: { memory } }
   new WriteGate(node as unknown as Parts[0], leader as unknown as Parts[1]).refuseLate()
   return errors
 }

@@ -4,6 +4,7 @@ import { describe, it } from "@effect/vitest"
 import { Effect, Stream } from "effect"
 import { DistKv, DistKvLayer, type LeaseId, LeaseNotFound, type ReadEntry } from "../../src/index.ts"
 import { type Backend, backendFor, type Cancel, type Done } from "../../src/internal.ts"
+import { findOpenPart, unlessOpen } from "../../src/requests/slips/OpenEnds.ts"
 
 type Service = DistKv["Service"]
 
@@ -14,7 +15,10 @@ const call = <A>(begin: (done: Done<A, unknown>) => Cancel): Effect.Effect<A, un
     return Effect.sync(() => cancel?.())
   })
 
-/** Only an admin may compact or take a snapshot, so these calls go to the node. */
+/**
+ * Only an admin may compact or take a snapshot, so these calls go to the node. A client refuses a txn with a missing
+ * bound or condition before it sends it. The backend cannot, because etcd's protocol has open ranges.
+ */
 const asService = (backend: Backend, node: Service): Service => ({
   ...backend.kv,
   get: ((key, options) =>
@@ -24,7 +28,9 @@ const asService = (backend: Backend, node: Service): Service => ({
     )) as Service["get"],
   set: ((key, value, options) => call((done) => backend.set(key, value, options, done))) as Service["set"],
   delete: ((key, options) => call((done) => backend.delete(key, options, done))) as Service["delete"],
-  txn: ((txn, options) => call<unknown>((done) => backend.txn(txn, options, done))) as Service["txn"],
+  txn:
+    ((txn, options) =>
+      unlessOpen(findOpenPart(txn), call<unknown>((done) => backend.txn(txn, options, done)))) as Service["txn"],
   entries: (options = {}) => Stream.unwrap(Effect.map(backend.copy(options), ({ entries }) => entries)),
   watch: backend.watch,
   status: backend.status,

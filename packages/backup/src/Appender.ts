@@ -10,7 +10,7 @@ import { type BucketFailed, checksumOf, type Permit, type RaftNode } from "@dist
 import { Data, Effect } from "effect"
 import { type Chain, type ChainError, recordKey } from "./chain/Chain.ts"
 import { Recency } from "./chain/Recency.ts"
-import { ChainUnusable, type Head, headAfter, headOfEpoch, type Link, type Mark } from "./chain/Record.ts"
+import { type Base, ChainUnusable, type Head, headAfter, headOfEpoch, type Link, type Mark } from "./chain/Record.ts"
 import { listSetbacks } from "./chain/Setbacks.ts"
 import type { Comparison } from "./Comparison.ts"
 import { readLog } from "./LogReading.ts"
@@ -51,6 +51,8 @@ export class Appender {
   lookedAt = Number.NEGATIVE_INFINITY
   /** Negative until this node first writes. */
   term = -1
+  /** A snapshot after which no restore succeeds, because an object has vanished. */
+  brokenBase: Base | null = null
   private isTailSure = false
   private readonly parts: AppenderParts
   private readonly recency: Recency
@@ -63,7 +65,16 @@ export class Appender {
 
   /** True if only a snapshot can continue the chain, as when the log no longer has the entries that follow it. */
   hasGap(tail: Link): boolean {
-    return tail.base === null || tail.last.index < this.parts.node.state.log.base.index || this.pastReaders.blocks(tail)
+    return tail.base === null || tail.base.folder === this.brokenBase?.folder ||
+      tail.last.index < this.parts.node.state.log.base.index || this.pastReaders.blocks(tail)
+  }
+
+  /** True, once, after a list has shown that a record has vanished. */
+  takeLoss(): boolean {
+    const { chain } = this.parts
+    const { hasLostRecord } = chain
+    chain.hasLostRecord = false
+    return hasLostRecord
   }
 
   /** Must precede each use of `clock` that changes the bucket. */
@@ -175,6 +186,8 @@ export class Appender {
       takeoverMs,
       leaseMs: permit.wantedLeaseMs
     })
+    // A write that needs the history which a new snapshot lacks must stay out of the log from now on.
+    permit.historyFrom = Math.max(permit.historyFrom, head.base?.historyFrom ?? 0)
     this.isTailSure = false
     let isListed = true
     const isAwaited = permit.holdsCommits && end !== undefined && head.standing === "open"

@@ -70,8 +70,9 @@ export class Keeping {
     this: Keeping,
     tail: Link
   ): Effect.fn.Return<void, KeepError> {
-    const { appender, keepMs, node: { state: { parts: { clock } } }, patient } = this.parts
+    const { appender, keepMs, node: { state: { parts: { clock } } }, patient, permit } = this.parts
     const { base, floor, number } = tail
+    if (appender.takeLoss()) this.checkAt = Number.NEGATIVE_INFINITY
     const isCheckDue = clock() >= this.checkAt
     yield* appender.alignClock
     if (this.isSnapshotDue(tail)) yield* this.upload(tail)
@@ -80,6 +81,8 @@ export class Keeping {
       if (missing !== null) {
         // Another cluster may have pruned the objects, or taken the emptied bucket.
         appender.doubt()
+        // Writes that wait for their upload must not be acknowledged while no restore could find them.
+        if (permit.holdsCommits) appender.brokenBase = base
         yield* Effect.logError(describeMissing(patient, missing))
         return yield* this.upload(tail)
       }

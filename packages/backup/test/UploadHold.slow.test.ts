@@ -38,6 +38,7 @@ const waits = (world: BucketWorld): boolean => {
 const withSteadyBucket = (settings: SettingsInput = {}): BucketWorld => {
   const world = backedUp(settings, 1)
   world.bucket.faults = { ...world.bucket.faults, delayMs: [putMs / 2, putMs / 2] }
+  world.bucket.hasWholePages = true
   return world
 }
 
@@ -79,6 +80,37 @@ describe("after the loss of all replicas", () => {
       [{ at: before }, { at: after }, { revision: last }].map((moment) => restoredKeys(world, moment).join("")),
       ["ab", "abc", "abc"]
     )
+  })
+
+  // fails-with: overlooks-an-emptied-bucket
+  it.each([1, 12])("a bucket that was emptied before %i writes is whole again within seconds", (count) => {
+    const world = backedUp({}, 1)
+    world.replicas.run(3 * T)
+    world.bucket.objects.clear()
+    for (let n = 0; n < count; n++) {
+      start(world, leaderOf(world), (kv) => kv.set(`k${n}`, ""))
+      world.replicas.run(T / 2)
+    }
+    world.replicas.run(3 * T)
+    const keys = keysOf(world)
+    world.kill()
+    assert.include(keys, "k0")
+    assert.deepStrictEqual(restoredKeys(world), keys)
+  })
+
+  // fails-with: acknowledges-into-an-emptied-bucket
+  it("nothing was acknowledged between the notice of an emptied bucket and the next snapshot", () => {
+    const world = backedUp({}, 1)
+    world.replicas.run(3 * T)
+    world.bucket.objects.clear()
+    world.bucket.script = ({ key, kind }) =>
+      kind === "create" && key.startsWith(snapshotsPrefix) ? { arrivalsMs: [], end: { _tag: "Silence" } } : undefined
+    write(world, "b")
+    world.replicas.run(3 * T)
+    assert.isFalse(isServed(world, leaderOf(world), (kv) => kv.set("c", "")))
+    world.bucket.script = () => undefined
+    world.replicas.until("a write", () => isServed(world, leaderOf(world), (kv) => kv.set("d", "")), 120 * T)
+    assert.includeMembers([...restoredKeys(world)], ["a", "b", "d"])
   })
 
   // fails-with: commits-before-the-first-snapshot
@@ -247,12 +279,15 @@ describe("the setting", () => {
   })
 })
 
-// fails-with: logs-a-past-read-before-its-history
+// fails-with: logs-a-past-read-before-its-history, logs-a-past-read-beside-a-new-snapshot
 it("a write that reads the history holds up others for a second at most, and works once that is uploaded", () => {
   const world = backedUp({}, 1)
   const atRevision = write(world, "b")
   const snapshots = () => world.links.filter(({ base }) => (base?.historyFrom ?? 0) > atRevision).length
-  for (let n = 0; snapshots() === 0; n++) write(world, "later", String(n))
+  // The txn arrives when the record of that snapshot is in the bucket, and the leader has no answer yet.
+  const writer = start(world, leaderOf(world), (kv) => Effect.forever(Effect.delay(kv.set("later", ""), T / 4)))
+  world.replicas.until("a snapshot without the history", () => snapshots() > 0, 60 * T)
+  writer.interruptUnsafe()
   world.bucket.script = ({ key }) =>
     key.startsWith(snapshotsPrefix) ? { arrivalsMs: [4 * T], end: { _tag: "Reply", to: 0, ms: 1 } } : undefined
   const txn: Call<unknown> = (kv) => kv.txn({ then: [Op.get("b", { atRevision }), Op.set("c", "")] })
@@ -301,7 +336,7 @@ describe("the requests", () => {
       world.replicas.run(300 * T)
       return count(world) - before
     })
-    // The time may hold one snapshot more.
+    // The time may hold one snapshot more, which takes a part, a record and a list.
     assert.isAtMost(waiting!, other! + 3)
   })
 })

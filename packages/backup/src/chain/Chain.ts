@@ -34,6 +34,10 @@ export class Chain {
   readonly name: string | null | undefined
   /** The number of answered lists. It tells a long search from a bucket that is away. */
   listCount = 0
+  /** A list has lacked the last record of the list before it, as in an emptied bucket. `Keeping` clears this. */
+  hasLostRecord = false
+  /** The highest number in the last list. The next list begins with it. */
+  private listed = 0
   /** The last record that was seen. */
   private known: Link | null = null
   private isKnownStale = false
@@ -68,6 +72,7 @@ export class Chain {
     while (true) {
       const { keys, more } = yield* this.bucket.list(recordsPrefix, recordKey(last + leap))
       this.listCount++
+      if (last + leap === this.listed - 1 && keys[0] !== recordKey(this.listed)) this.hasLostRecord = true
       const key = keys.at(-1)
       if (key === undefined) {
         if (leap === 0) return last
@@ -82,13 +87,17 @@ export class Chain {
     }
   })
 
+  /** The highest number; 0 if there is none. It begins with the last listed record, to notice that record's loss. */
+  private readonly listAgain: Effect.Effect<number, ChainError> = Effect.gen({ self: this }, function*() {
+    const before = Math.max(0, this.listed - 1)
+    const number = yield* this.findLast(before)
+    return this.listed = number === before && before > 0 ? yield* this.findLast() : number
+  })
+
   /** The last record; null if there is none. */
   readonly readTail: Effect.Effect<Link | null, ChainError> = Effect.gen({ self: this }, function*() {
     const { known } = this
-    // The list begins before the known record, to notice a bucket that was emptied.
-    const before = Math.max(0, (known?.number ?? 0) - 1)
-    let number = yield* this.findLast(before)
-    if (number === before && before > 0) number = yield* this.findLast()
+    const number = yield* this.listAgain
     const isKnown = number === known?.number && !this.isKnownStale
     const tail = this.known = isKnown ? known : number === 0 ? null : (yield* this.read(number)).link
     this.isKnownStale = false
@@ -118,7 +127,8 @@ export class Chain {
     const head = this.name == null ? given : { ...given, name: this.name }
     const bytes = encodeRecord(head, entries)
     if (!(yield* this.bucket.create(recordKey(head.number), bytes))) return null
-    if (!isRecent() && (yield* this.findLast(head.number)) !== head.number) return null
+    this.listed ||= head.number
+    if (!isRecent() && (yield* this.listAgain) !== head.number) return null
     const checksum = getU32(bytes, 0)
     // A record that begins or ends a cluster is read back, since a server's race can pass the probe by chance.
     if (head.term === 0 || head.standing !== "open") {

@@ -102,6 +102,8 @@ export class SimBucket {
   tellsTime = true
   private readonly world: SimWorld
   private readonly random: Prng
+  /** If true, a list is never cut into pages, so that the number of requests depends on no chance. */
+  hasWholePages = false
   private readonly pageKeys: number
   private readonly createdAt = new Map<string, number>()
   private readonly cutOff = new Set<string>()
@@ -178,6 +180,7 @@ export class SimBucket {
 
   private page(prefix: string, after: string): KeyPage {
     const all = this.keys(prefix).filter((key) => key > after)
+    if (this.hasWholePages) return { keys: all, more: false }
     const size = this.random.int(1, this.pageKeys)
     // A full page may promise more although nothing follows.
     return { keys: all.slice(0, size), more: all.length > size || (all.length === size && this.random.chance(0.5)) }

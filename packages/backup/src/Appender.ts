@@ -10,7 +10,7 @@ import { type BucketFailed, checksumOf, type Permit, type RaftNode } from "@dist
 import { Data, Effect } from "effect"
 import { type Chain, type ChainError, recordKey } from "./chain/Chain.ts"
 import { Recency } from "./chain/Recency.ts"
-import { type Base, ChainUnusable, type Head, headAfter, headOfEpoch, type Link, type Mark } from "./chain/Record.ts"
+import { ChainUnusable, type Head, headAfter, headOfEpoch, type Link, type Mark } from "./chain/Record.ts"
 import { listSetbacks } from "./chain/Setbacks.ts"
 import type { Comparison } from "./Comparison.ts"
 import { readLog } from "./LogReading.ts"
@@ -51,8 +51,10 @@ export class Appender {
   lookedAt = Number.NEGATIVE_INFINITY
   /** Negative until this node first writes. */
   term = -1
-  /** A snapshot after which no restore succeeds, because an object has vanished. */
-  brokenBase: Base | null = null
+  /** True after a list has shown that a record has vanished. `Keeping` then checks all objects. */
+  needsCheck = false
+  /** While writes wait for their upload: the last record when an object was found missing. */
+  private brokenAt = 0
   private isTailSure = false
   private readonly parts: AppenderParts
   private readonly recency: Recency
@@ -65,16 +67,13 @@ export class Appender {
 
   /** True if only a snapshot can continue the chain, as when the log no longer has the entries that follow it. */
   hasGap(tail: Link): boolean {
-    return tail.base === null || tail.base.folder === this.brokenBase?.folder ||
+    return tail.base === null || tail.base.from <= this.brokenAt ||
       tail.last.index < this.parts.node.state.log.base.index || this.pastReaders.blocks(tail)
   }
 
-  /** True, once, after a list has shown that a record has vanished. */
-  takeLoss(): boolean {
-    const { chain } = this.parts
-    const { hasLostRecord } = chain
-    chain.hasLostRecord = false
-    return hasLostRecord
+  /** No write may be acknowledged while no restore could find it, so entries wait for a snapshot that begins later. */
+  noteMissingObject({ number }: Link): void {
+    if (this.parts.permit.holdsCommits) this.brokenAt = Math.max(this.brokenAt, number)
   }
 
   /** Must precede each use of `clock` that changes the bucket. */
@@ -205,7 +204,15 @@ export class Appender {
   })
 
   private take(tail: Link): void {
-    const { node, permit } = this.parts
+    const { chain, node, permit } = this.parts
+    // Another leader may have begun the chain anew in the emptied bucket.
+    if (tail.number < this.brokenAt) this.brokenAt = 0
+    // An earlier record may have been pruned.
+    if (chain.lostRecord >= (tail.base?.from ?? Infinity) && chain.lostRecord <= tail.number) {
+      this.noteMissingObject(tail)
+    }
+    this.needsCheck ||= chain.lostRecord > 0
+    chain.lostRecord = 0
     this.lookedAt = node.state.parts.clock()
     this.tail = tail
     this.isTailSure = true

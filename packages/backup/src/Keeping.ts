@@ -70,23 +70,21 @@ export class Keeping {
     this: Keeping,
     tail: Link
   ): Effect.fn.Return<void, KeepError> {
-    const { appender, keepMs, node: { state: { parts: { clock } } }, patient, permit } = this.parts
+    const { appender, keepMs, node: { state: { parts: { clock } } }, patient } = this.parts
     const { base, floor, number } = tail
-    if (appender.takeLoss()) this.checkAt = Number.NEGATIVE_INFINITY
+    if (appender.needsCheck) this.checkAt = Number.NEGATIVE_INFINITY
+    appender.needsCheck = false
     const isCheckDue = clock() >= this.checkAt
     yield* appender.alignClock
-    if (this.isSnapshotDue(tail)) yield* this.upload(tail)
-    else if (isCheckDue) {
-      const missing = yield* findMissing(patient, base!, number)
-      if (missing !== null) {
-        // Another cluster may have pruned the objects, or taken the emptied bucket.
-        appender.doubt()
-        // Writes that wait for their upload must not be acknowledged while no restore could find them.
-        if (permit.holdsCommits) appender.brokenBase = base
-        yield* Effect.logError(describeMissing(patient, missing))
-        return yield* this.upload(tail)
-      }
+    const missing = isCheckDue && base !== null ? yield* findMissing(patient, base, number) : null
+    if (missing !== null) {
+      // Another cluster may have pruned the objects, or taken the emptied bucket.
+      appender.doubt()
+      appender.noteMissingObject(tail)
+      yield* Effect.logError(describeMissing(patient, missing))
+      return yield* this.upload(tail)
     }
+    if (this.isSnapshotDue(tail)) yield* this.upload(tail)
     if (floor !== null && floor.record > this.prunedTo) {
       yield* prune(patient, floor)
       this.prunedTo = floor.record

@@ -86,6 +86,7 @@ export class Leading {
         permit.neededAfter = Number.POSITIVE_INFINITY
         permit.isStuck = false
         permit.historyWantedAt = null
+        permit.pastReaderIndex = 0
       }))
     )
   })
@@ -238,7 +239,8 @@ export class Leading {
     if (!isDue) return now < this.lookAt ? "idle" : yield* Effect.as(appender.lookAfter(tail), "more" as const)
     const publish = (head: Head): Head => {
       const raised = floor !== null && floor.record > (head.floor?.record ?? 0) ? { ...head, floor } : head
-      return snapshot === null || !appender.pastReaders.allows(snapshot.base) ? raised : announce(snapshot)(raised)
+      const isAllowed = snapshot !== null && appender.pastReaders.allows(snapshot.base, permit.pastReaderIndex)
+      return isAllowed ? announce(snapshot)(raised) : raised
     }
     if (yield* appender.append(tail, snapshot === null ? target : 0, publish)) {
       if (snapshot !== null) keeping.uploaded = null

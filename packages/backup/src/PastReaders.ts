@@ -49,8 +49,11 @@ export class PastReaders {
     return this.latest <= (base?.index ?? 0) ? "present" : "whole"
   }
 
-  /** False if entries that were appended during the upload of a snapshot may need the history that it lacks. */
-  allows({ historyFrom, index }: Omit<Base, "record">): boolean {
-    return historyFrom === undefined || Math.max(this.latest, this.unseen) <= index
+  /**
+   * False if entries that were logged during the upload of a snapshot may need the history that it lacks. `logged` is
+   * the index of such a transaction that may not have been uploaded yet.
+   */
+  allows({ historyFrom, index }: Omit<Base, "record">, logged = 0): boolean {
+    return historyFrom === undefined || Math.max(this.latest, this.unseen, logged) <= index
   }
 }

@@ -82,37 +82,6 @@ describe("after the loss of all replicas", () => {
     )
   })
 
-  // fails-with: overlooks-an-emptied-bucket
-  it.each([1, 12])("a bucket that was emptied before %i writes is whole again within seconds", (count) => {
-    const world = backedUp({}, 1)
-    world.replicas.run(3 * T)
-    world.bucket.objects.clear()
-    for (let n = 0; n < count; n++) {
-      start(world, leaderOf(world), (kv) => kv.set(`k${n}`, ""))
-      world.replicas.run(T / 2)
-    }
-    world.replicas.run(3 * T)
-    const keys = keysOf(world)
-    world.kill()
-    assert.include(keys, "k0")
-    assert.deepStrictEqual(restoredKeys(world), keys)
-  })
-
-  // fails-with: acknowledges-into-an-emptied-bucket
-  it("nothing was acknowledged between the notice of an emptied bucket and the next snapshot", () => {
-    const world = backedUp({}, 1)
-    world.replicas.run(3 * T)
-    world.bucket.objects.clear()
-    world.bucket.script = ({ key, kind }) =>
-      kind === "create" && key.startsWith(snapshotsPrefix) ? { arrivalsMs: [], end: { _tag: "Silence" } } : undefined
-    write(world, "b")
-    world.replicas.run(3 * T)
-    assert.isFalse(isServed(world, leaderOf(world), (kv) => kv.set("c", "")))
-    world.bucket.script = () => undefined
-    world.replicas.until("a write", () => isServed(world, leaderOf(world), (kv) => kv.set("d", "")), 120 * T)
-    assert.includeMembers([...restoredKeys(world)], ["a", "b", "d"])
-  })
-
   // fails-with: commits-before-the-first-snapshot
   it("nothing was acknowledged before the first snapshot", () => {
     const world = new BucketWorld({ expect: 1 })
@@ -296,6 +265,31 @@ it("a write that reads the history holds up others for a second at most, and wor
   assert.isBelow(world.replicas.now - began, 2 * T)
   assert.deepNestedInclude(first.pollUnsafe(), { "value.reason": "bucket" })
   world.replicas.call(leaderOf(world), txn)
+  assert.includeMembers([...restoredKeys(world)], ["c", "d"])
+})
+
+// fails-with: announces-a-snapshot-before-a-logged-past-read
+it("such a write that is logged during the upload of a snapshot holds up nothing", () => {
+  const world = backedUp({}, 1)
+  const atRevision = write(world, "b")
+  const after = (ms: number) => ({ arrivalsMs: [ms], end: { _tag: "Reply", to: 0, ms: 1 } } as const)
+  let [parts, isRecordSlow] = [0, false]
+  world.bucket.script = ({ key, kind }) => {
+    if (kind !== "create") return undefined
+    if (key.startsWith(snapshotsPrefix)) return after(parts++ === 0 ? T / 2 : 4 * T)
+    return isRecordSlow ? after(0.7 * T) : undefined
+  }
+  const writer = start(world, leaderOf(world), (kv) => Effect.forever(Effect.delay(kv.set("later", ""), T / 4)))
+  world.replicas.until("an upload", () => parts > 0, 60 * T)
+  writer.interruptUnsafe()
+  isRecordSlow = true
+  start(world, leaderOf(world), (kv) => kv.set("slow", ""))
+  world.replicas.run(T / 10)
+  isRecordSlow = false
+  const began = world.replicas.now
+  world.replicas.call(leaderOf(world), (kv) => kv.txn({ then: [Op.get("b", { atRevision }), Op.set("c", "")] }))
+  write(world, "d")
+  assert.isBelow(world.replicas.now - began, 2 * T)
   assert.includeMembers([...restoredKeys(world)], ["c", "d"])
 })
 

@@ -34,8 +34,8 @@ export class Chain {
   readonly name: string | null | undefined
   /** The number of answered lists. It tells a long search from a bucket that is away. */
   listCount = 0
-  /** A list has lacked the last record of the list before it, as in an emptied bucket. `Keeping` clears this. */
-  hasLostRecord = false
+  /** A record that one list had and the next one lacked, as in an emptied bucket. `Appender` resets it to 0. */
+  lostRecord = 0
   /** The highest number in the last list. The next list begins with it. */
   private listed = 0
   /** The last record that was seen. */
@@ -72,7 +72,7 @@ export class Chain {
     while (true) {
       const { keys, more } = yield* this.bucket.list(recordsPrefix, recordKey(last + leap))
       this.listCount++
-      if (last + leap === this.listed - 1 && keys[0] !== recordKey(this.listed)) this.hasLostRecord = true
+      if (last + leap === this.listed - 1 && keys[0] !== recordKey(this.listed)) this.lostRecord = this.listed
       const key = keys.at(-1)
       if (key === undefined) {
         if (leap === 0) return last

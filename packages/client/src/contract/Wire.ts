@@ -189,8 +189,8 @@ export const ReadinessJson = Schema.Struct({
   storage: Schema.Boolean,
   open: Schema.Boolean,
   member: Schema.Boolean,
-  /** Only on a replica. */
   bucket: Schema.optionalKey(Schema.Boolean),
+  /** Only on a replica. */
   voters: Schema.optionalKey(Schema.Boolean)
 })
 

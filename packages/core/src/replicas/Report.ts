@@ -1,6 +1,7 @@
 /** The texts and the status with which a replica says what it waits for. */
 import type { ReplicaStatus } from "../DistKvStatus.ts"
 import { awaitsSettingAside, refusalText } from "../domain/Identity.ts"
+import { mayAwaitUploads } from "../domain/LogRules.ts"
 import type { MemberChange } from "../domain/Membership.ts"
 import { asksForVote } from "../raft/membership/Announcing.ts"
 import { isFleetingAmongLasting } from "../raft/membership/Disks.ts"
@@ -76,7 +77,8 @@ export const describeLack = (node: NodeState, replica: ReplicaState): string | n
   if (away !== "") {
     return `no contact with ${away}, of ${voters.length} voters. Unless that is only a restart, ${next}`
   }
-  const disk = node.parts.permit?.wantsHold === true ? "" : ", whose disk alone acknowledges writes"
+  const awaitsUploads = node.parts.permit?.wantsHold === true && mayAwaitUploads(membership)
+  const disk = awaitsUploads ? "" : ", whose disk alone acknowledges writes"
   const risk = voters.length === 1 ? `, and ends if ${voters[0]?.id} is lost${disk}` : ""
   return voters.length < expect ? `the cluster has ${voters.length} of ${expect} voters${risk}: ${next}` : null
 }

@@ -72,6 +72,8 @@ export class Permit {
   /** The first revision whose history the latest snapshot has, and since when a write has wanted an earlier one. */
   historyFrom = 0
   historyWantedAt: number | null = null
+  /** Where the last write that reads the history has entered this node's log, uploaded or not. */
+  pastReaderIndex = 0
   private given = { term: -1, until: 0, leaseMs: 0 }
 
   constructor(isNeeded: boolean, readStatus: () => BackupStatus, wantsHold = false) {

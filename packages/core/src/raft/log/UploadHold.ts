@@ -80,8 +80,13 @@ export class UploadHold {
    * may come soon.
    */
   checkHistory({ deadline, record }: PendingWrite): "go" | "wait" | Overloaded {
-    const { now, parts: { permit }, writes } = this.node
-    if (!this.isOn || permit === undefined || findOldestRead(record) >= permit.historyFrom) return "go"
+    const { log, now, parts: { permit }, writes } = this.node
+    if (!this.isOn || permit === undefined) return "go"
+    const oldest = findOldestRead(record)
+    if (oldest >= permit.historyFrom) {
+      if (oldest < Infinity) permit.pastReaderIndex = log.last + 1
+      return "go"
+    }
     const isAlone = writes.count <= 1 && deadline - now > historyWaitMs
     if (now - (permit.historyWantedAt ??= now) < historyWaitMs || isAlone) return "wait"
     const message =

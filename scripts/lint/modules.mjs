@@ -150,9 +150,15 @@ export const arrows = {
   backup: ["@distkv/core", "@distkv/core/internal/backup"],
   simulator: ["@distkv/core", "@distkv/core/internal/simulator", "@distkv/backup/internal/testing"],
   files: [],
-  "transport-ssh": ["@distkv/core", "@distkv/core/internal", "@distkv/files", "@distkv/files/internal"],
+  "transport-ssh": [
+    "@distkv/core",
+    "@distkv/core/internal",
+    "@distkv/files",
+    "@distkv/files/internal",
+    "@distkv/files/text"
+  ],
   "storage-lmdb": ["@distkv/core", "@distkv/core/internal", "@distkv/files", "@distkv/files/internal"],
-  client: ["@distkv/core/internal/contract", ...jobs],
+  client: ["@distkv/core/internal/contract", "@distkv/files/text", ...jobs],
   effect: ["@distkv/core", "@distkv/core/internal", ...jobs, jobReports],
   ...inOrder("redis", redisOrder, ["@distkv/core", "@distkv/core/internal"]),
   ...inOrder("server", serverOrder, [
@@ -166,6 +172,7 @@ export const arrows = {
     "@distkv/effect/internal",
     "@distkv/files",
     "@distkv/files/internal",
+    "@distkv/files/text",
     "@distkv/transport-ssh",
     "@distkv/transport-ssh/internal",
     "@distkv/storage-lmdb",
@@ -233,6 +240,7 @@ export const entryPoints = [
   "@distkv/effect/internal",
   "@distkv/files",
   "@distkv/files/internal",
+  "@distkv/files/text",
   "@distkv/promises",
   "@distkv/promises/adapters",
   "@distkv/promises/register",

@@ -43,13 +43,13 @@ describe("authorized.keys", () => {
       const { keys } = parseAuthorizedKeys(Buffer.from(`${first} Jürgen\n`, encoding))
       assert.deepStrictEqual(keys.map((key) => key.comment), ["Jürgen"])
     }
-    const little = Buffer.from(`${first}\n`, "utf16le")
-    const big = Buffer.from(little).swap16()
-    for (const bytes of [little, big, Buffer.from(`\uFEFF${first}\n`, "utf16le")]) {
+    const little = Buffer.from(`\uFEFF${first} Jürgen\r\n`, "utf16le")
+    for (const bytes of [little, Buffer.from(little).swap16()]) {
       const { keys, rejected } = parseAuthorizedKeys(bytes)
-      assert.deepStrictEqual([keys.length, rejected.length], [0, 1])
-      assert.include(rejected[0]?.reason ?? "", "UTF-16")
+      assert.deepStrictEqual([keys.map((key) => key.comment), rejected], [["Jürgen"], []])
     }
+    const unmarked = parseAuthorizedKeys(little.subarray(2))
+    assert.deepStrictEqual([unmarked.keys, unmarked.rejected[0]?.line], [[], 1])
   })
 
   it("reads ed25519, ecdsa-nistp256 and rsa keys", () => {

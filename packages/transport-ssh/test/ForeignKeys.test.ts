@@ -49,16 +49,15 @@ describe("private keys of other programs", () => {
       assert.deepStrictEqual(types, ["ssh-ed25519", "ssh-rsa", "ecdsa-sha2-nistp256"])
     }))
 
-  it.effect("reads a key that an editor saved with a byte order mark or other line ends", () =>
+  it.effect("reads a key that an editor saved with a byte order mark, in UTF-16 or with other line ends", () =>
     Effect.gen(function*() {
       const dir = yield* temporaryDirectory
       const { key } = yield* Keys.init(dir)
       const text = fs.readFileSync(key.file, "utf8")
-      for (const saved of [`\uFEFF${text}`, text.replaceAll("\n", "\r\n"), text.replaceAll("\n", " \n")]) {
+      const utf16 = Buffer.from(`\uFEFF${text}`, "utf16le")
+      for (const saved of [`\uFEFF${text}`, utf16, text.replaceAll("\n", "\r\n"), text.replaceAll("\n", " \n")]) {
         assert.strictEqual((yield* Keys.show((yield* directoryWith(saved)).dir)).publicKey, key.publicKey)
       }
-      const error = yield* Effect.flip(Keys.show((yield* directoryWith(Buffer.from(text, "utf16le"))).dir))
-      assert.include(error.message, "UTF-16")
     }))
 
   it.effect("refuses an encrypted key, and says how to decrypt it", ({ skip }) =>
@@ -93,8 +92,7 @@ describe("public keys of other programs", () => {
       const { publicKey } = generateKeyPairSync("ed25519")
       const cases: ReadonlyArray<readonly [content: string | Uint8Array, names: string]> = [
         [publicKey.export({ type: "spki", format: "pem" }), "PEM"],
-        ["PuTTY-User-Key-File-3: ssh-ed25519\n", "puttygen"],
-        [Buffer.from("ssh-ed25519 AAAA\r\n", "utf16le"), "UTF-16"]
+        ["PuTTY-User-Key-File-3: ssh-ed25519\n", "puttygen"]
       ]
       for (const [content, names] of cases) {
         const file = path.join(dir, "given")

@@ -97,14 +97,18 @@ describe("changing authorized.keys", () => {
       assert.strictEqual(fs.statSync(shared).mode & 0o777, 0o640)
     }))
 
-  it.effect("refuses to change a file in UTF-16, with the reason", () =>
+  it.effect("adds to a file in UTF-16, and revokes from it", () =>
     Effect.gen(function*() {
-      const { dir, file, others: [other] } = yield* prepared(1)
-      const before = Buffer.from(`\uFEFF${fs.readFileSync(file, "utf8")}`, "utf16le")
-      fs.writeFileSync(file, before)
-      const error = yield* Effect.flip(Keys.authorize(dir, other!.line))
-      assert.include(error.message, "UTF-16")
-      assert.deepStrictEqual(fs.readFileSync(file), before)
-      assert.include((yield* Keys.list(dir)).refused[0]?.reason ?? "", "UTF-16")
+      const { dir, file, others: [kept, revoked] } = yield* prepared(2)
+      const saveAsUtf16 = () => fs.writeFileSync(file, `\uFEFF${fs.readFileSync(file, "utf8")}`, "utf16le")
+      const listKeys = Effect.map(Keys.list(dir), ({ keys }) => keys.map(({ publicKey }) => publicKey))
+      yield* Keys.authorize(dir, kept!.line)
+      const before = yield* listKeys
+      saveAsUtf16()
+      yield* Keys.authorize(dir, revoked!.line)
+      saveAsUtf16()
+      assert.sameMembers(yield* listKeys, [...before, revoked!.publicKey])
+      yield* Keys.revoke(dir, revoked!.fingerprint)
+      assert.deepStrictEqual(yield* listKeys, before)
     }))
 })

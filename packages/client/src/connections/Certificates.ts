@@ -1,15 +1,12 @@
 /** Reads files of certificates. Node's TLS ignores what it cannot read in them, which would hide the mistake. */
+import { decodeFile } from "@distkv/files/text"
 import { Result } from "effect"
 import type { KeyObject, X509Certificate } from "node:crypto"
 import { builtin } from "./Builtins.ts"
 
-/** PowerShell writes redirected output as UTF-16. */
-export const decodeFileText = (content: Uint8Array): string =>
-  new TextDecoder(content[0] === 0xff ? "utf-16le" : content[0] === 0xfe ? "utf-16be" : "utf-8").decode(content)
-
 /** The text of a PEM file without what editors and shells add: UTF-16, byte order marks, indentation, empty lines. */
 export const pemText = (content: Uint8Array): string =>
-  decodeFileText(content).replaceAll("----------", "-----\n-----").split(/[\r\n]+/)
+  decodeFile(content).replaceAll("----------", "-----\n-----").split(/[\r\n]+/)
     .map((line) => line.trim()).filter((line) => line !== "").join("\n")
 
 type Certificates = readonly [X509Certificate, ...Array<X509Certificate>]

@@ -1,10 +1,11 @@
 /** The token, certificate and trusted authorities of a client. Those that come from files can be read again. */
 import { InvalidRequest } from "@distkv/core/internal/contract"
+import { decodeFile } from "@distkv/files/text"
 import { Redacted, Result } from "effect"
 import type { SecureContext } from "node:tls"
 import { parseNodeUrl } from "../contract/NodeUrl.ts"
 import { builtin, hasBuiltins } from "./Builtins.ts"
-import { certificatesIn, decodeFileText, type KeyPair, parseKeyPair } from "./Certificates.ts"
+import { certificatesIn, type KeyPair, parseKeyPair } from "./Certificates.ts"
 import type { ClientOptions, InternalOptions } from "./ClientOptions.ts"
 
 type Options = ClientOptions & InternalOptions
@@ -63,7 +64,7 @@ const loadToken = ({ token, tokenFile }: Options): Result.Result<string | undefi
   }
   return readFile(tokenFile).pipe(
     Result.flatMap((bytes) =>
-      Result.fromNullishOr(parseToken(decodeFileText(bytes)), () => `must contain only a token: ${tokenRule}`)
+      Result.fromNullishOr(parseToken(decodeFile(bytes)), () => `must contain only a token: ${tokenRule}`)
     ),
     Result.orElse((flaw) => invalid(`the token file ${tokenFile} ${flaw}`))
   )
@@ -179,7 +180,7 @@ export class Credentials {
     const before = this.#describe()
     const { endpoints, renew, tokenFile } = this.#options
     const token = tokenFile === undefined || keepsToken ? undefined : readFileAgain(tokenFile)
-    if (token !== undefined) this.#token = parseToken(decodeFileText(token)) ?? this.#token
+    if (token !== undefined) this.#token = parseToken(decodeFile(token)) ?? this.#token
     const renewed = renew?.()
     if (renewed?.token !== undefined) this.#token = parseToken(renewed.token) ?? this.#token
     this.#tokenEndpoints = renewed?.tokenEndpoints ?? this.#tokenEndpoints

@@ -1,5 +1,6 @@
 /** Reads a command's token file and the operator's files again. A node writes the latter anew at each start. */
-import { decodeFileText, readFileAgain, type Renewed } from "@distkv/client/internal"
+import { readFileAgain, type Renewed } from "@distkv/client/internal"
+import { decodeFile } from "@distkv/files/text"
 import { join } from "node:path"
 import { operatorFiles } from "../access/OperatorFiles.ts"
 import { reachesNode } from "./LocalNode.ts"
@@ -8,7 +9,7 @@ export const isToken = (text: string): boolean => /^dkv_\w{1,200}$/.test(text)
 
 const readAgain = (file: string): string | undefined => {
   const content = readFileAgain(file)
-  return content === undefined ? undefined : decodeFileText(content).trim()
+  return content === undefined ? undefined : decodeFile(content).trim()
 }
 
 export const renewToken = (file: string): Renewed => {

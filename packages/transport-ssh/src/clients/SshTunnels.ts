@@ -5,7 +5,7 @@ import { Effect, Result } from "effect"
 import { homedir } from "node:os"
 import * as path from "node:path"
 import { readFile } from "../keys/KeyFiles.ts"
-import { decodeText, unreadableEncoding } from "../keys/KeyText.ts"
+import { decodeText } from "../keys/KeyText.ts"
 import { readKey } from "../keys/OwnKey.ts"
 import { byFingerprints, byKnownHosts, type HostCheck } from "./KnownHosts.ts"
 import { type Login, TunnelConnection, username } from "./TunnelConnection.ts"
@@ -76,10 +76,7 @@ const makeHostCheck = Effect.fnUntraced(function*(
   if (content === null) {
     return knownHostsFile === undefined ? byKnownHosts(file, "") : yield* invalid(`${file} does not exist`)
   }
-  const unreadable = unreadableEncoding(content)
-  return unreadable === null
-    ? byKnownHosts(file, decodeText(content))
-    : yield* invalid(`cannot read ${file}: ${unreadable}`)
+  return byKnownHosts(file, decodeText(content))
 })
 
 /**

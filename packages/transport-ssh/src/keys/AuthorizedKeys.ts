@@ -3,13 +3,13 @@
  * lines.
  *
  * A line with options is refused rather than read without them, because options restrict access, and ignoring them
- * would widen it. For the same reason, nothing is read more leniently than by sshd.
+ * would widen it. For the same reason, no line is read more leniently than by sshd.
  */
 import type { PublicKey } from "@distkv/core"
 import { isError } from "@distkv/core/internal"
 import { createHash, timingSafeEqual } from "node:crypto"
 import ssh2 from "ssh2"
-import { decodeText, splitLines, unreadableEncoding } from "./KeyText.ts"
+import { decodeText, splitLines, toUtf8 } from "./KeyText.ts"
 
 /** The key types that a node may have. RSA keys need at least 2,048 bits and sign with SHA-2. */
 export const keyTypes = ["ssh-ed25519", "ecdsa-sha2-nistp256", "ssh-rsa"] as const
@@ -153,12 +153,9 @@ export const parseKeyFile = <Key extends AuthorizedKey>(
   withOptions: WithOptions<Key>,
   repeated?: (first: Key) => string
 ): ParsedKeys<Key> => {
-  const bytes = Buffer.from(file)
-  const unreadable = unreadableEncoding(bytes)
-  if (unreadable !== null) return { keys: [], rejected: [{ line: 1, reason: unreadable }] }
   const keys = new Map<PublicKey, Key>()
   const rejected: Array<RejectedLine> = []
-  splitLines(bytes).forEach((raw, index) => {
+  splitLines(toUtf8(Buffer.from(file))).forEach((raw, index) => {
     const line = trimmed(raw)
     if (/\r[ \t]*(ssh-|ecdsa-|role=|prefix=)/.test(line)) rejected.push({ line: index + 1, reason: keyAfterReturn })
     if (line === "" || line.startsWith("#")) return

@@ -9,6 +9,7 @@ import * as files from "@distkv/files"
 import { makeDataDirectorySync } from "@distkv/files/internal"
 import { Effect } from "effect"
 import * as fs from "node:fs"
+import { toUtf8 } from "./KeyText.ts"
 
 const failed = (what: string, file: string) => (cause: unknown): StorageFailed =>
   new StorageFailed({
@@ -27,9 +28,9 @@ const orNull = <A>(what: string, file: string, look: () => A): Effect.Effect<A |
     }
   })
 
-/** A file's content; null if there is no such file. */
+/** A key file's content, converted if it is in UTF-16; null if there is no such file. */
 export const readFile = (file: string): Effect.Effect<Buffer | null, StorageFailed> =>
-  orNull("read", file, () => fs.readFileSync(file))
+  orNull("read", file, () => toUtf8(fs.readFileSync(file)))
 
 /** A file's owner and permissions; null if there is no such file. */
 export const rightsOf = (file: string): Effect.Effect<fs.Stats | null, StorageFailed> =>

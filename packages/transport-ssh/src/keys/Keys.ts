@@ -11,7 +11,7 @@ import * as path from "node:path"
 import { type AuthorizedKey, keyTypes, parseAuthorizedKeys, type RejectedLine } from "./AuthorizedKeys.ts"
 import { foreignPublicKey } from "./ForeignKeys.ts"
 import { createFile, readFile, replaceFile, whileLocked } from "./KeyFiles.ts"
-import { splitLines, unreadableEncoding } from "./KeyText.ts"
+import { splitLines } from "./KeyText.ts"
 import { ensureOwnKey, findOwnKey, type NewKeyType, type OwnKey } from "./OwnKey.ts"
 
 /** The files that are read, in this order; `authorize` writes into the first. */
@@ -159,8 +159,6 @@ const add = Effect.fnUntraced(function*(dataDir: string, file: string, keys: Rea
   const fresh = keys.filter((key) => !known.some((old) => old.publicKey === key.publicKey))
   if (fresh.length === 0) return { added: [], known }
   const content = (yield* readFile(file)) ?? Buffer.alloc(0)
-  const unreadable = unreadableEncoding(content)
-  if (unreadable !== null) return yield* invalid(`cannot add a key to ${file}: ${unreadable}`)
   const isCut = content.length > 0 && content.at(-1) !== 0x0a
   const lines = fresh.map((key) => `${formatLine(key)}\n`).join("")
   yield* replaceFile(file, Buffer.concat([content, Buffer.from(isCut ? `\n${lines}` : lines)]))

@@ -8,7 +8,6 @@ import ssh2 from "ssh2"
 import { encodePublicKey, type KeyType, keyTypes, parseAuthorizedKeys } from "./AuthorizedKeys.ts"
 import { cleanPem, fromPkcs8, unreadablePrivateKey } from "./ForeignKeys.ts"
 import { createFile, makeDirectory, readFile, rightsOf, setMode } from "./KeyFiles.ts"
-import { unreadableEncoding } from "./KeyText.ts"
 import { makeEd25519, makeRsa } from "./OpenSshKey.ts"
 
 /** The types of new keys. An existing key may have any supported type. */
@@ -61,8 +60,6 @@ const tightenMode = Effect.fnUntraced(function*(file: string): Effect.fn.Return<
 })
 
 const parsePrivate = (file: string, content: Buffer, comment: string, ifEncrypted: string): OwnKey | string => {
-  const unreadable = unreadableEncoding(content)
-  if (unreadable !== null) return unreadable
   if (content.length === 0) return "it is empty; remove it and run distkv init to create a new one"
   const text = fromPkcs8(cleanPem(content.toString("latin1")))
   const parsed = ssh2.utils.parseKey(text)

@@ -2,6 +2,7 @@
 import { InvalidRequest } from "@distkv/core"
 import type { Mac } from "@distkv/core/internal"
 import { readFileStart } from "@distkv/files/internal"
+import { decodeFile } from "@distkv/files/text"
 import { Effect, Redacted } from "effect"
 import { createHmac, scryptSync } from "node:crypto"
 
@@ -28,10 +29,6 @@ const remedy = "make one with distkv secret, and give all replicas the same"
 
 const invalid = (message: string): InvalidRequest => new InvalidRequest({ message })
 
-/** PowerShell writes redirected output as UTF-16. */
-const detectEncoding = ([first, second]: Buffer): string =>
-  first === 0xff || second === 0 ? "utf-16le" : first === 0xfe || first === 0 ? "utf-16be" : "utf-8"
-
 /** A secret may have been given in place of a file's name: one of `distkv secret`, or in hexadecimal or base64. */
 const mayBeSecret = (name: string): boolean => /dkv_\w{28}|^(?!\/)[\w+/=,-]{32,}\s*$/.test(name)
 
@@ -42,11 +39,11 @@ const readFile = Effect.fnUntraced(function*(file: string): Effect.fn.Return<str
     catch: (cause) => invalid(`the secret file ${name} cannot be read (${(cause as NodeJS.ErrnoException).code})`)
   })
   if (bytes.length > maxFileBytes) return yield* invalid(`the secret file ${name} is larger than 16 KiB; ${remedy}`)
-  return yield* Effect.try({
-    // Bytes that are not text would all be read as the same character.
-    try: () => new TextDecoder(detectEncoding(bytes), { fatal: true }).decode(bytes),
-    catch: () => invalid(`the secret file ${name} does not contain text; ${remedy}`)
-  })
+  const notText = () =>
+    invalid(`the secret file ${name} does not contain text in UTF-8, or in UTF-16 with a byte order mark; ${remedy}`)
+  // Bytes that are not text would all be read as the same character.
+  const text = yield* Effect.try({ try: () => decodeFile(bytes, { fatal: true }), catch: notText })
+  return text.includes("\0") ? yield* notText() : text
 })
 
 /** A comment must not count: it would be a secret that everybody knows. */

@@ -36,7 +36,6 @@ describe("secrets", () => {
         "BOM": `\ufeff${crlf}`,
         "two joined files with BOM": `\ufeff${secret}\r\n\ufeff${otherSecret}\r\n`,
         "UTF-16": utf16(`\ufeff${crlf}`),
-        "UTF-16 without BOM": utf16(crlf),
         "UTF-16, big-endian": utf16(`\ufeff${crlf}`).swap16()
       }
       for (const [form, content] of Object.entries(forms)) {
@@ -83,6 +82,7 @@ describe("secrets", () => {
         [yield* fileWith(`${secret} # new, since the old one was seen in a public log\n`), "other text around it"],
         [yield* fileWith("# nothing but a comment that is long enough\n"), "is empty"],
         [yield* fileWith(Buffer.alloc(40, 0xc3)), "does not contain text"],
+        [yield* fileWith(utf16(secret)), "with a byte order mark"],
         [yield* fileWith(`${secret}\n`.repeat(300)), "larger than 16 KiB"],
         [{ secretFile: yield* temporaryDirectory }, "EISDIR"],
         [{ secretFile: join(yield* temporaryDirectory, "absent") }, "absent cannot be read (ENOENT)"],

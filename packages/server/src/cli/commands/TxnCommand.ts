@@ -1,6 +1,7 @@
 /** `txn`: executes the transaction in a file. */
 import { parseTxn, txnResultText } from "@distkv/client/internal"
 import type { Op, TxnResponse } from "@distkv/core"
+import { decodeFile } from "@distkv/files/text"
 import { Effect } from "effect"
 import { Argument, Command } from "effect/cli"
 import * as fs from "node:fs"
@@ -27,8 +28,7 @@ const readTxn = Effect.fnUntraced(function*(file: string) {
   const bytes = yield* readBytes(file)
   if (bytes.length > maxBytes) return yield* misused(`${source} is larger than ${maxBytes} bytes`)
   const text = yield* Effect.try({
-    // PowerShell writes redirected output as UTF-16.
-    try: () => new TextDecoder(bytes[0] === 0xff ? "utf-16le" : "utf-8", { fatal: true }).decode(bytes),
+    try: () => decodeFile(bytes, { fatal: true }),
     catch: () => misused(`${source} is not text in UTF-8`)
   })
   return yield* Effect.mapError(Effect.fromResult(parseTxn(text)), ({ message }) => misused(`${source} is ${message}`))

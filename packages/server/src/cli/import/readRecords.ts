@@ -1,5 +1,6 @@
 /** Reads the records of an export as a stream, in UTF-8 or UTF-16. */
 import { beginsAsSnapshot } from "@distkv/core/internal"
+import { decodeFile, findEncoding } from "@distkv/files/text"
 import { Effect, type Scope } from "effect"
 import { type CommandFailed, misused } from "../ExitStatus.ts"
 import { beginningBytes, beginsAsBolt, guessFormat } from "../offline/FileFormats.ts"
@@ -12,16 +13,10 @@ export interface ReadFlags {
   readonly consul: boolean
 }
 
-/** PowerShell writes redirected output as UTF-16. Without a byte order mark, the first character tells. */
-const findUtf16 = ([first, second]: Uint8Array): string | undefined => {
-  if ((first === 0xff && second === 0xfe) || (first !== 0 && second === 0)) return "utf-16le"
-  return (first === 0xfe && second === 0xff) || (first === 0 && second !== 0) ? "utf-16be" : undefined
-}
-
 /** The function gets each piece and then null, and passes them on as UTF-8. It throws `Flaw`. */
 const makeFeeder = (beginning: Uint8Array, splitter: Splitter): (piece: Uint8Array | null) => void => {
-  const encoding = findUtf16(beginning)
-  if (encoding === undefined) return (piece) => piece === null ? splitter.end() : splitter.push(piece)
+  const encoding = findEncoding(beginning)
+  if (encoding === "utf-8") return (piece) => piece === null ? splitter.end() : splitter.push(piece)
   const decoder = new TextDecoder(encoding, { fatal: true })
   const decode = (piece: Uint8Array | null): string => {
     try {
@@ -38,7 +33,7 @@ const makeFeeder = (beginning: Uint8Array, splitter: Splitter): (piece: Uint8Arr
 
 /** What a file is, if it is known to be something else than JSON. */
 const guessOtherFormat = (beginning: Uint8Array): string => {
-  if (/^\s*[[{]/.test(new TextDecoder(findUtf16(beginning)).decode(beginning)) || beginning.length === 0) return ""
+  if (/^\s*[[{]/.test(decodeFile(beginning)) || beginning.length === 0) return ""
   if (beginning.length >= 32 && beginsAsSnapshot(beginning)) return ": it is a backup. Use distkv restore"
   if (beginsAsBolt(beginning)) return ": it is a snapshot of etcd. Use distkv restore --from-etcd"
   const guess = guessFormat(beginning)

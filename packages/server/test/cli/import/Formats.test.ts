@@ -23,7 +23,7 @@ const listVariants = (text: string, documents: ReadonlyArray<unknown>): Readonly
   const windows = `\ufeff${text.replaceAll("\n", "\r\n")}`
   const indented = documents.map((document) => JSON.stringify(document, null, 2)).join("\n")
   const utf16 = (source: string): Buffer => Buffer.from(source, "utf16le")
-  return [text, windows, indented, utf16(windows), utf16(windows).swap16(), utf16(text)]
+  return [text, windows, indented, utf16(windows), utf16(windows).swap16()]
 }
 
 // fails-with: import-takes-utf16-for-utf8

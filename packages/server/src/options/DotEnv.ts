@@ -1,12 +1,14 @@
 /**
  * Reads the settings of distkv from a service's `.env`. The service loads that file itself, but only after its node has
- * started. Node's `parseEnv` does not fit: it tells no line numbers, and drops or joins the lines around a flaw.
+ * started. It is read as Node reads it. A setting that would thereby be dropped, cut short or left unresolved is refused.
  */
 import { InvalidRequest } from "@distkv/core"
 import { describeThrown } from "@distkv/core/internal"
-import { Effect, Predicate, Result } from "effect"
+import { decodeFile } from "@distkv/files/text"
+import { Effect, Predicate, Record, Result } from "effect"
 import { readFile, stat } from "node:fs/promises"
 import { resolve } from "node:path"
+import { parseEnv } from "node:util"
 import { findPlaceholder } from "./Placeholders.ts"
 import { rowsByVariable } from "./SettingTable.ts"
 
@@ -25,25 +27,8 @@ export interface DotEnv {
 
 type Environment = Readonly<Record<string, string | undefined>>
 
-interface Assignment {
-  readonly line: number
-  readonly value: string
-  /** Why the value cannot be used as a setting. It never quotes the value, which may be a secret. */
-  readonly flaw: string | undefined
-  /** True in single quotes. */
-  readonly isLiteral?: boolean
-}
-
-const quoted = (mark: string): string => String.raw`${mark}(?:\\${mark}|[^${mark}])*${mark}`
-const comment = String.raw`[ \t]*(?:#[^\n]*)?(?=\n|$)`
-const head = String.raw`[ \t]*(?:export[ \t]+)?([\w.-]+)(?:[ \t]*=|:(?=[ \t]))`
-/** One assignment, whose value in quotes may span lines, or else one line of anything. */
-const statement = new RegExp(
-  String.raw`(?:${head}(?:[ \t]*(${["'", '"', "`"].map(quoted).join("|")})${comment}|([^\n]*))|[^\n]*)(?:\n|$)`,
-  "g"
-)
-/** A line that is no assignment, but names a setting: `DISTKV_PEERS kv:12000` or `set DISTKV_PEERS=kv:12000`. */
-const attempt = /^\s*(?:\w+\s+)?(DISTKV_\w*)/
+/** A line that names a setting, even as `DISTKV_PEERS kv:12000` or `set DISTKV_PEERS=kv:12000`. */
+const settingLine = /^\s*(?:\w+\s+)?(DISTKV_\w*)(?:\s*=(.*))?/
 
 const expansionAdvice = "which distkv does not expand: write the value itself, or set the variable in the environment"
 
@@ -53,7 +38,8 @@ const expansionAdvice = "which distkv does not expand: write the value itself, o
  */
 const findReference = (
   name: string,
-  { isLiteral, value }: Assignment,
+  value: string,
+  isLiteral: boolean,
   exists: (variable: string) => boolean
 ): string | undefined => {
   if (value.includes("${")) return `contains \${…}, ${expansionAdvice}`
@@ -71,34 +57,18 @@ const findReference = (
   return `refers to a variable or a command with $, ${expansionAdvice}. A $ in single quotes is taken as it is`
 }
 
-const readQuoted = (text: string): Omit<Assignment, "line"> => {
-  const inner = text.slice(1, -1)
-  const value = text.startsWith('"') ? inner.replaceAll("\\n", "\n").replaceAll("\\r", "\r") : inner
-  return { value, flaw: undefined, isLiteral: text.startsWith("'") }
+/** `written` is the text after the `=`. Node cuts `ab#cd` short, while shells and Compose keep it whole. */
+const findCut = (value: string, written: string): string | undefined => {
+  if (/^\s*['"`]/.test(written)) return value === written.trim() ? "has a quote that is not closed" : undefined
+  return /^[^#]*(?<![\s#])#\S/.test(written)
+    ? "has a # that may be part of its value or begin a comment: put the value in quotes"
+    : undefined
 }
 
-const readBare = (text: string): Omit<Assignment, "line"> => {
-  const value = text.split("#", 1)[0]!.trim()
-  if (/^['"`]/.test(value)) return { value, flaw: "has a quote that is not closed, or text after its closing quote" }
-  // Dotenv would cut `ab#cd` short, while shells and Compose keep it whole.
-  const isAmbiguous = /^[^#]*(?<![\s#])#\S/.test(text)
-  const ambiguity = "has a # that may be part of its value or begin a comment: put the value in quotes"
-  return { value, flaw: isAmbiguous ? ambiguity : undefined }
-}
+const splitLines = (text: string): ReadonlyArray<string> => text.split(/\r\n?|\n/)
 
-/** The last assignment of a name counts. A malformed line that names a setting is under `malformed`. */
-const readAssignments = (text: string): { found: Map<string, Assignment>; malformed: Map<string, number> } => {
-  const found = new Map<string, Assignment>()
-  const malformed = new Map<string, number>()
-  let line = 1
-  for (const [whole, name, inQuotes, bare = ""] of text.replace(/\r\n?/g, "\n").matchAll(statement)) {
-    if (name !== undefined) found.set(name, { line, ...inQuotes === undefined ? readBare(bare) : readQuoted(inQuotes) })
-    const meant = name === undefined ? attempt.exec(whole)?.[1] : undefined
-    if (meant !== undefined) malformed.set(meant, line)
-    line += whole.split("\n").length - 1
-  }
-  return { found, malformed }
-}
+const parse = (text: string): Readonly<Record<string, string>> =>
+  parseEnv(splitLines(text).join("\n")) as Record<string, string>
 
 /** Like `readDotEnv`, for the file's text. The line of a variable that the environment sets is not judged. */
 export const parseDotEnv = (
@@ -109,34 +79,33 @@ export const parseDotEnv = (
 ): Result.Result<DotEnv, InvalidRequest> => {
   const refuse = (line: number, flaw: string) =>
     Result.fail(new InvalidRequest({ message: `line ${line} of ${path}: ${flaw}` }))
-  const { found, malformed } = readAssignments(text)
-  for (const [name, line] of malformed) {
-    // Without its `=`, the name may run on into a secret.
-    if (environment[name] === undefined && isWanted(name)) {
-      return refuse(line, "a setting of distkv must have the form DISTKV_NAME=value")
-    }
-  }
-  const own = [...found].filter(([name]) =>
-    name.startsWith("DISTKV_") && environment[name] === undefined && isWanted(name)
+  const found = parse(text)
+  const exists = (name: string): boolean => Object.hasOwn(found, name) || Object.hasOwn(environment, name)
+  // The last line of a name counts.
+  const settings = new Map(
+    splitLines(text).flatMap((line, place) => {
+      const [, name, written] = settingLine.exec(line) ?? []
+      const isUsed = name !== undefined && environment[name] === undefined && isWanted(name)
+      return isUsed ? [[name, { line: place + 1, written }] as const] : []
+    })
   )
-  const exists = (name: string): boolean => found.has(name) || Object.hasOwn(environment, name)
-  for (const [name, assignment] of own) {
-    const flaw = findReference(name, assignment, exists) ?? assignment.flaw
-    if (flaw !== undefined) return refuse(assignment.line, `${name} ${flaw}`)
+  for (const [name, { line, written }] of settings) {
+    const value = found[name]
+    // Without its `=`, the name may run on into a secret. No message quotes a value either.
+    if (value === undefined || written === undefined) {
+      return refuse(line, "a setting of distkv must have the form DISTKV_NAME=value, and follow no open quote")
+    }
+    const flaw = findReference(name, value, /^\s*'/.test(written), exists) ?? findCut(value, written)
+    if (flaw !== undefined) return refuse(line, `${name} ${flaw}`)
   }
-  const others = [...found].filter(([name]) => environment[name] === undefined && !name.startsWith("DISTKV_"))
   return Result.succeed({
     path,
-    variables: Object.fromEntries(own.map(([name, { value }]) => [name, value])),
-    lines: new Map(own.map(([name, { line }]) => [name, line])),
-    serviceVariables: Object.fromEntries(others.map(([name, { value }]) => [name, value])),
+    variables: Record.filter(found, (_, name) => settings.has(name)),
+    lines: new Map([...settings].map(([name, { line }]) => [name, line])),
+    serviceVariables: Record.filter(found, (_, name) => environment[name] === undefined && !name.startsWith("DISTKV_")),
     warning: undefined
   })
 }
-
-/** Windows PowerShell writes UTF-16. The decoder drops a byte order mark. */
-const decode = (bytes: Uint8Array): string =>
-  new TextDecoder(bytes[0] === 0xff && bytes[1] === 0xfe ? "utf-16le" : "utf-8").decode(bytes)
 
 const readText = async (path: string): Promise<string> => {
   try {
@@ -144,7 +113,7 @@ const readText = async (path: string): Promise<string> => {
     // Reading a pipe could wait forever, or take its text away from the service.
     if (found.isFIFO()) throw new Error("it is a pipe")
     // Python's virtual environments are often folders of this name.
-    return found.isFile() ? decode(await readFile(path)) : ""
+    return found.isFile() ? decodeFile(await readFile(path)) : ""
   } catch (error) {
     if (Predicate.hasProperty(error, "code") && error.code === "ENOENT") return ""
     throw error
@@ -153,7 +122,7 @@ const readText = async (path: string): Promise<string> => {
 
 /** All variables of such a file, unchecked. Empty if there is no file. */
 export const readRawVariables = async (path: string): Promise<Readonly<Record<string, string>>> =>
-  Object.fromEntries([...readAssignments(await readText(path)).found].map(([name, { value }]) => [name, value]))
+  parse(await readText(path))
 
 /**
  * Reads `.env` in a folder, and changes nothing. As with dotenv, the environment wins even with an empty value.

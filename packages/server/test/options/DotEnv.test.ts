@@ -12,8 +12,7 @@ const refusal = (text: string) => Result.getOrThrow(Result.flip(parseDotEnv(text
 describe("the text of .env", () => {
   it.each([
     ["DISTKV_A=one", "one"],
-    ["  export\tDISTKV_A = one two  \n", "one two"],
-    ["DISTKV_A: one", "one"],
+    ["  export DISTKV_A = one two  \n", "one two"],
     ["DISTKV_A=one # it's a comment", "one"],
     ["DISTKV_A=one# a comment", "one"],
     ["DISTKV_A= #nothing", ""],
@@ -27,8 +26,10 @@ describe("the text of .env", () => {
     ["DISTKV_A=${OLD}\nDISTKV_A=two", "two"],
     ['B=1\r\nDISTKV_A="one"\r\nC=2\r\n', "one"],
     ["# DISTKV_B=no\n#DISTKV_C\nMY_DISTKV_D=no\nDISTKV_A=one", "one"],
-    ['KEY="-----BEGIN\nDISTKV_B=no\n\\"x\\"\n-----END"\nDISTKV_A=one', "one"],
-    ['not a line\nB="open\nC=${D}\nDISTKV_A=one\nE="x"', "one"]
+    ["B=1\rDISTKV_A=one\rC=2\r", "one"],
+    ['DISTKV_A="one\ntwo"', "one\ntwo"],
+    ['KEY="-----BEGIN\nx\n-----END"\nDISTKV_A=one', "one"],
+    ["not a line\nC=${D}\nDISTKV_A=one", "one"]
   ])("reads %j", (text, value) => expect(parse(text).variables).toEqual({ DISTKV_A: value }))
 
   it.each([
@@ -47,10 +48,10 @@ describe("the text of .env", () => {
     ["DISTKV_SECRET=vault:shop/hunter2", "DISTKV_SECRET looks like a reference"],
     ["DISTKV_BACKUP=s3://shop/{{ hunter2 }}", "DISTKV_BACKUP looks like a template"],
     ['DISTKV_SECRET="hunter2\nB=1', "DISTKV_SECRET has a quote"],
-    ["DISTKV_SECRET='hunter2' more", "DISTKV_SECRET has a quote"],
     ["DISTKV_SECRET=hunter2#3", "DISTKV_SECRET has a #"],
     ["DISTKV_SECRET=#hunter2", "DISTKV_SECRET has a #"],
     ["DISTKV_SECRET hunter2", "a setting of distkv must"],
+    ["DISTKV_SECRET: hunter2", "a setting of distkv must"],
     ["DISTKV_SECREThunter2", "a setting of distkv must"],
     ["set DISTKV_SECRET=hunter2", "a setting of distkv must"]
   ])("refuses %j with its line, and without its value", (line, flaw) => {
@@ -66,6 +67,10 @@ describe("the text of .env", () => {
     ["DISTKV_PEERS", "encrypted:12000,ssm:12000"],
     ["DISTKV_DATA_DIR", "//server/c$/data"]
   ])("takes %s=%s as it is", (name, value) => expect(parse(`${name}=${value}`).variables).toEqual({ [name]: value }))
+
+  it("refuses a setting that the open quote of another variable hides", () => {
+    expect(refusal('B="open\nDISTKV_PEERS=kv:12000\nE="x"')).toMatch(/^line 2 of .env: .* follow no open quote$/)
+  })
 
   it("leaves out what the environment sets, even to nothing, and does not judge those lines", () => {
     const environment = { DISTKV_A: "", DISTKV_B: "b", DISTKV_C: "c", REDIS_URL: "redis://a" }

@@ -1,6 +1,6 @@
 /**
  * Reads the settings of distkv from a service's `.env`. The service loads that file itself, but only after its node has
- * started. It is read as Node reads it. A setting that would thereby be dropped, cut short or left unresolved is refused.
+ * started. It is read as Node reads it. A setting that would be dropped, cut short or left unresolved is refused.
  */
 import { InvalidRequest } from "@distkv/core"
 import { describeThrown } from "@distkv/core/internal"

@@ -143,6 +143,22 @@ describe("while the bucket is away", () => {
     assert.deepStrictEqual(keysOf(world), ["a", "b", "logged"])
   })
 
+  // fails-with: leader-without-a-permit-names-no-reason
+  it("with takeoverAfter, later writes are refused for that reason, although the voters lead in turn", () => {
+    const world = backedUp({ takeoverAfter })
+    world.bucket.isAway = true
+    world.replicas.run(12 * T)
+    const { term } = world.replicas.leader!
+    const writes = Array.from({ length: 100 }, (_, n) => {
+      world.replicas.run(T / 5)
+      return start(world, world.replicas.all[n % 3]!.id, (kv) => Effect.flip(kv.set("b", "", { timeout: 2 * T })))
+    })
+    world.replicas.run(3 * T)
+    const failures = writes.map((one): Failure => Effect.runSync(one.pollUnsafe()!))
+    assert.isAbove(world.replicas.leader!.term, term + 1)
+    assert.deepStrictEqual([...new Set(failures.map(({ _tag, reason }) => reason ?? _tag))], ["bucket"])
+  })
+
   it("a read that meets an ended key fails, and others go on", () => {
     const world = backedUp()
     const leader = leaderOf(world)

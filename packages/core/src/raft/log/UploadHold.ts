@@ -14,6 +14,7 @@ import { mayAwaitUploads } from "../../domain/LogRules.ts"
 import { type Membership, voterIds } from "../../domain/Membership.ts"
 import type { LogIndex } from "../../domain/Position.ts"
 import { findOldestRead } from "../../store/findOldestRead.ts"
+import { mayServe } from "../leases/Permit.ts"
 import type { LeadershipTransfer } from "../membership/LeadershipTransfer.ts"
 import type { PromotionCheck } from "../membership/PromotionCheck.ts"
 import { readNote } from "../notes/Notes.ts"
@@ -42,15 +43,17 @@ export class UploadHold {
     this.decide()
   }
 
-  /** True while a write that entered the log would probably end with an unknown outcome. */
+  /** True while the leader has no permit, or a write that entered the log would probably have an unknown outcome. */
   get holdsWrites(): boolean {
     if (!this.isOn) return false
     const { now, parts: { permit } } = this.node
+    if (!mayServe(this.node)) return true
     return permit === undefined || permit.isStuck || now - (permit.waitingSince ?? now) > slowMs
   }
 
   get isOutage(): boolean {
-    return this.stuckSince !== null && this.node.now - this.stuckSince > outageMs
+    // A leader without a permit soon offers its place, and waiting writes would time out during the change.
+    return this.stuckSince !== null && this.node.now - this.stuckSince > (mayServe(this.node) ? outageMs : slowMs)
   }
 
   /** The index up to which the entries that a quorum holds may be committed. */

@@ -32,7 +32,8 @@ export interface LeadingParts {
 }
 
 const markEveryMs = 1000
-const retryMs = { shortest: 250, longest: 5000 }
+/** While commits wait, so does the change of voters, which a closing replica needs within seconds. */
+const retryMs = { shortest: 250, longest: 5000, whileCommitsWait: 1000 }
 /** A permit outlasts the loss of two heartbeats. */
 const heartbeatsPerTakeover = 4
 /** A leader that cannot compare its log with the chain offers its place this often. */
@@ -163,7 +164,7 @@ export class Leading {
       yield* appending.note(`the backup cannot be written${this.describeEffect()}`, failure)
       this.offerLeadership(failure === cannotCompare)
       yield* Effect.sleep(Math.min(pauseMs, heartbeatMs / 4))
-      pauseMs = Math.min(2 * pauseMs, retryMs.longest)
+      pauseMs = Math.min(2 * pauseMs, permit.holdsCommits ? retryMs.whileCommitsWait : retryMs.longest)
     }
   })
 

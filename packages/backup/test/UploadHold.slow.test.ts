@@ -97,6 +97,21 @@ describe("after the loss of all replicas", () => {
   })
 })
 
+// fails-with: search-begins-anew-after-a-failure
+it("a new leader finds the end of a long chain although every fourth list fails", () => {
+  const world = backedUp()
+  for (let n = 0; n < 100; n++) write(world, "b", String(n))
+  let lists = 0
+  world.bucket.script = ({ key, kind }) =>
+    kind === "list" && key === recordsPrefix && ++lists % 4 === 0
+      ? { arrivalsMs: [], end: { _tag: "Failure", ms: 1 } }
+      : undefined
+  const next = followerOf(world)
+  world.replicas.call(next, (kv) => kv.transferLeadership(next))
+  world.replicas.until("a write", () => isServed(world, next, (kv) => kv.set("c", "")), 20 * T)
+  assert.deepStrictEqual([leaderOf(world), restoredKeys(world)], [next, ["a", "b", "c"]])
+})
+
 // fails-with: restarted-sole-voter-commits-its-log
 it("a sole voter that restarts shows its logged write only once that is uploaded", () => {
   const world = backedUp({}, 1)

@@ -36,7 +36,7 @@ export class Chain {
   listCount = 0
   /** A record that one list had and the next one lacked, as in an emptied bucket. `Appender` resets it to 0. */
   lostRecord = 0
-  /** The highest number in the last list. The next list begins with it. */
+  /** The highest number in the last list. The next search begins with it, even after one that has failed. */
   private listed = 0
   /** The last record that was seen. */
   private known: Link | null = null
@@ -70,9 +70,10 @@ export class Chain {
   ): Effect.fn.Return<number, ChainError> {
     let [last, leap] = [known, 0]
     while (true) {
+      const { listed } = this
       const { keys, more } = yield* this.bucket.list(recordsPrefix, recordKey(last + leap))
       this.listCount++
-      if (last + leap === this.listed - 1 && keys[0] !== recordKey(this.listed)) this.lostRecord = this.listed
+      if (last + leap === listed - 1 && keys[0] !== recordKey(listed)) this.lostRecord = listed
       const key = keys.at(-1)
       if (key === undefined) {
         if (leap === 0) return last
@@ -81,7 +82,7 @@ export class Chain {
       }
       const number = numberOf(key)
       if (number === null) return yield* this.unusable(key, "is no record: give the backup a prefix of its own")
-      last = number
+      this.listed = last = number
       if (!more) return last
       leap = Math.max(2 * leap, keys.length)
     }

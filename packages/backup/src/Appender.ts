@@ -42,7 +42,7 @@ export interface AppenderParts {
 export class Appender {
   readonly marks = new Marks()
   readonly clock: MomentClock
-  readonly pastReaders = new PastReaders()
+  readonly pastReaders: PastReaders
   /** The last record of the cluster's own chain, as far as this node knows. */
   tail: Link | null = null
   /** When this node's last successful append in `term` began (milliseconds, monotonic). */
@@ -62,6 +62,7 @@ export class Appender {
   constructor(parts: AppenderParts) {
     this.parts = parts
     this.clock = new MomentClock(parts.node.clock)
+    this.pastReaders = new PastReaders(parts.permit)
     this.recency = new Recency(parts.node.clock, parts.keepMs)
   }
 

@@ -87,7 +87,6 @@ export class Leading {
         permit.neededAfter = Number.POSITIVE_INFINITY
         permit.isStuck = false
         permit.historyWantedAt = null
-        permit.pastReaderIndex = 0
       }))
     )
   })
@@ -240,8 +239,7 @@ export class Leading {
     if (!isDue) return now < this.lookAt ? "idle" : yield* Effect.as(appender.lookAfter(tail), "more" as const)
     const publish = (head: Head): Head => {
       const raised = floor !== null && floor.record > (head.floor?.record ?? 0) ? { ...head, floor } : head
-      const isAllowed = snapshot !== null && appender.pastReaders.allows(snapshot.base, permit.pastReaderIndex)
-      return isAllowed ? announce(snapshot)(raised) : raised
+      return snapshot === null || !appender.pastReaders.allows(snapshot.base) ? raised : announce(snapshot)(raised)
     }
     if (yield* appender.append(tail, snapshot === null ? target : 0, publish)) {
       if (snapshot !== null) keeping.uploaded = null

@@ -5,17 +5,27 @@
  * Invariant (I154): no entry follows a snapshot in the chain if it would fail for the history that the snapshot lacks.
  */
 import type { LogEntry, SnapshotContent } from "@distkv/core"
-import { findOldestRead } from "@distkv/core/internal/backup"
+import { findOldestRead, type Permit } from "@distkv/core/internal/backup"
 import type { Base, Link } from "./chain/Record.ts"
 
 export class PastReaders {
-  /** The index of the latest such transaction. */
-  private latest = 0
+  private readonly permit: Pick<Permit, "pastReaderIndex">
+  /** The index of the latest such transaction that was read for the chain, or is expected. */
+  private noted = 0
   /** The index of one that needs more history than the latest snapshot has. */
   private refused = 0
   /** The last entry that `admit` has seen, and the last one of the chain that it has not. */
   private seen = 0
   private unseen = 0
+
+  constructor(permit: PastReaders["permit"]) {
+    this.permit = permit
+  }
+
+  /** The index of the latest such transaction. While commits wait, those count too that are only in the log. */
+  private get latest(): number {
+    return Math.max(this.noted, this.permit.pastReaderIndex)
+  }
 
   /** Notes a tail that another node may have written. */
   noteTail({ last }: Link): void {
@@ -24,7 +34,7 @@ export class PastReaders {
 
   /** Such a transaction waits outside of the log for a snapshot with the history. */
   expect({ last }: Link): void {
-    this.latest = Math.max(this.latest, last.index + 1)
+    this.noted = Math.max(this.noted, last.index + 1)
   }
 
   /** The first of these entries, as far as they may follow the tail. */
@@ -32,7 +42,7 @@ export class PastReaders {
     for (const [place, entry] of entries.entries()) {
       const oldest = findOldestRead(entry.record)
       this.seen = entry.index
-      if (oldest < Infinity) this.latest = Math.max(this.latest, entry.index)
+      if (oldest < Infinity) this.noted = Math.max(this.noted, entry.index)
       if (oldest >= (base?.historyFrom ?? 0)) continue
       this.refused = entry.index
       return entries.slice(0, place)
@@ -49,11 +59,8 @@ export class PastReaders {
     return this.latest <= (base?.index ?? 0) ? "present" : "whole"
   }
 
-  /**
-   * False if entries that were logged during the upload of a snapshot may need the history that it lacks. `logged` is
-   * the index of such a transaction that may not have been uploaded yet.
-   */
-  allows({ historyFrom, index }: Omit<Base, "record">, logged = 0): boolean {
-    return historyFrom === undefined || Math.max(this.latest, this.unseen, logged) <= index
+  /** False if entries that were logged during the upload of a snapshot may need the history that it lacks. */
+  allows({ historyFrom, index }: Omit<Base, "record">): boolean {
+    return historyFrom === undefined || Math.max(this.latest, this.unseen) <= index
   }
 }

@@ -1,5 +1,5 @@
 /** A leader whose writes wait for their upload notices that somebody has emptied its bucket (I152, I311). */
-import { DistKv } from "@distkv/core"
+import { DistKv, Op } from "@distkv/core"
 import { type BucketWorld, T } from "@distkv/simulator/internal"
 import { assert, it } from "@effect/vitest"
 import { snapshotsPrefix } from "../src/chain/Parts.ts"
@@ -66,4 +66,21 @@ it("a new leader refuses writes once it has found the snapshot missing, although
   world.bucket.script = () => undefined
   world.replicas.until("a write", () => takesWrite(world, "d"), 180 * T)
   assert.includeMembers([...restoredKeys(world)], ["a", "earlier", "d"])
+})
+
+it("the next snapshot has the history for a write that was logged just before the notice", () => {
+  const world = backedUp({}, 1)
+  const atRevision = write(world, "b")
+  world.replicas.run(3 * T)
+  world.bucket.objects.clear()
+  write(world, "c")
+  let isListing = false
+  world.bucket.script = ({ kind }) => {
+    if (kind !== "list" || isListing) return undefined
+    isListing = true
+    return { arrivalsMs: [T / 2], end: { _tag: "Reply", to: 0, ms: 1 } }
+  }
+  world.replicas.until("a list", () => isListing, 5 * T)
+  world.replicas.call(leaderOf(world), (kv) => kv.txn({ then: [Op.get("b", { atRevision }), Op.set("d", "")] }))
+  assert.deepStrictEqual(restoredKeys(world), ["a", "b", "c", "d"])
 })

@@ -97,6 +97,15 @@ describe("changing authorized.keys", () => {
       assert.strictEqual(fs.statSync(shared).mode & 0o777, 0o640)
     }))
 
+  it.effect("refuses to add to a file in UTF-16 without a byte order mark", () =>
+    Effect.gen(function*() {
+      const { dir, file, others: [other] } = yield* prepared(1)
+      const before = Buffer.from(fs.readFileSync(file, "utf8"), "utf16le")
+      fs.writeFileSync(file, before)
+      assert.include((yield* Effect.flip(Keys.authorize(dir, other!.line))).message, "save it as UTF-8")
+      assert.deepStrictEqual(fs.readFileSync(file), before)
+    }))
+
   it.effect("adds to a file in UTF-16, and revokes from it", () =>
     Effect.gen(function*() {
       const { dir, file, others: [kept, revoked] } = yield* prepared(2)

@@ -57,18 +57,22 @@ const findReference = (
   return `refers to a variable or a command with $, ${expansionAdvice}. A $ in single quotes is taken as it is`
 }
 
-/** `written` is the text after the `=`. Node cuts `ab#cd` short, while shells and Compose keep it whole. */
-const findCut = (value: string, written: string): string | undefined => {
-  if (/^\s*['"`]/.test(written)) return value === written.trim() ? "has a quote that is not closed" : undefined
-  return /^[^#]*(?<![\s#])#\S/.test(written)
+/** `written` is the file's text after the `=`. Node drops what follows a closing quote, and cuts `ab#cd` short. */
+const findCut = (written: string): string | undefined => {
+  if (/^[ \t]*['"`]/.test(written)) {
+    const isWhole = /^[ \t]*(?:'[^']*'|"[^"]*"|`[^`]*`)[ \t]*(?:#|\n|$)/.test(written)
+    return isWhole ? undefined : "has a quote that is not closed, or text after its closing quote"
+  }
+  return /^[^#\n]*(?<![\s#])#\S/.test(written)
     ? "has a # that may be part of its value or begin a comment: put the value in quotes"
     : undefined
 }
 
 const splitLines = (text: string): ReadonlyArray<string> => text.split(/\r\n?|\n/)
 
+/** After `NAME=` and a blank, Node would take the next line for the value. */
 const parse = (text: string): Readonly<Record<string, string>> =>
-  parseEnv(splitLines(text).join("\n")) as Record<string, string>
+  parseEnv(splitLines(text).map((line) => line.trimEnd()).join("\n")) as Record<string, string>
 
 /** Like `readDotEnv`, for the file's text. The line of a variable that the environment sets is not judged. */
 export const parseDotEnv = (
@@ -81,9 +85,10 @@ export const parseDotEnv = (
     Result.fail(new InvalidRequest({ message: `line ${line} of ${path}: ${flaw}` }))
   const found = parse(text)
   const exists = (name: string): boolean => Object.hasOwn(found, name) || Object.hasOwn(environment, name)
+  const lines = splitLines(text)
   // The last line of a name counts.
   const settings = new Map(
-    splitLines(text).flatMap((line, place) => {
+    lines.flatMap((line, place) => {
       const [, name, written] = settingLine.exec(line) ?? []
       const isUsed = name !== undefined && environment[name] === undefined && isWanted(name)
       return isUsed ? [[name, { line: place + 1, written }] as const] : []
@@ -95,7 +100,8 @@ export const parseDotEnv = (
     if (value === undefined || written === undefined) {
       return refuse(line, "a setting of distkv must have the form DISTKV_NAME=value, and follow no open quote")
     }
-    const flaw = findReference(name, value, /^\s*'/.test(written), exists) ?? findCut(value, written)
+    const flaw = findReference(name, value, /^\s*'/.test(written), exists) ??
+      findCut([written, ...lines.slice(line)].join("\n"))
     if (flaw !== undefined) return refuse(line, `${name} ${flaw}`)
   }
   return Result.succeed({

@@ -159,6 +159,9 @@ const add = Effect.fnUntraced(function*(dataDir: string, file: string, keys: Rea
   const fresh = keys.filter((key) => !known.some((old) => old.publicKey === key.publicKey))
   if (fresh.length === 0) return { added: [], known }
   const content = (yield* readFile(file)) ?? Buffer.alloc(0)
+  if (content.subarray(0, 2).includes(0)) {
+    return yield* invalid(`cannot add a key to ${file}, which is not text: save it as UTF-8`)
+  }
   const isCut = content.length > 0 && content.at(-1) !== 0x0a
   const lines = fresh.map((key) => `${formatLine(key)}\n`).join("")
   yield* replaceFile(file, Buffer.concat([content, Buffer.from(isCut ? `\n${lines}` : lines)]))
